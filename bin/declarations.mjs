@@ -22,6 +22,7 @@ export async function writeDeclarations(root, folder) {
   });
   const { emitSkipped, diagnostics } = program.emit();
   const errors = diagnostics.map(({ messageText }) => ts.flattenDiagnosticMessageText(messageText, '\n'));
-  if (emitSkipped || errors.length > 0)
+  if (emitSkipped || errors.length > 0) {
     throw new Error(`the type declarations of the client could not be generated: ${errors.join('; ')}`);
+  }
 }

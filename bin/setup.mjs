@@ -248,10 +248,11 @@ function checkOwner() {
       return error.code !== 'ENOENT';
     }
   });
-  if (unwritable.length > 0)
+  if (unwritable.length > 0) {
     exitWithError(
       `This user cannot write to ${unwritable.join(', ')}. To fix that, run: sudo chown -R ${process.getuid()} ${root}`,
     );
+  }
 }
 
 /**
@@ -342,11 +343,12 @@ function installPackages() {
  */
 function digestOf(paths) {
   const hash = createHash('sha256');
-  for (const path of [...paths].sort())
+  for (const path of [...paths].sort()) {
     hash
       .update(`${relative(root, path)}\0`)
       .update(readFileSync(path))
       .update('\0');
+  }
   return hash.digest('hex');
 }
 
@@ -388,8 +390,9 @@ function buildAddons() {
   // Debian installs node-gyp next to npm instead of inside it.
   const places = ['node_modules', '..'].map((it) => join(dirname(dirname(npmCli())), it, 'node-gyp/bin/node-gyp.js'));
   const gyp = places.find(existsSync) ?? places[0];
-  if (!run(process.execPath, [gyp, 'rebuild', '--silent'], nodedir()))
+  if (!run(process.execPath, [gyp, 'rebuild', '--silent'], nodedir())) {
     exitWithError('The native addons failed to build. The compiler output is shown above.');
+  }
   writeFileSync(from(SOCKET_STAMP), `${digestOf(SOCKET_SOURCES)}\n`);
   return true;
 }

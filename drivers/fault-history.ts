@@ -16,8 +16,9 @@ export class FaultHistory {
   }
 
   endAll(matches: (fault: Fault) => boolean, at: Ms): void {
-    for (const interval of this.#intervals)
+    for (const interval of this.#intervals) {
       if (interval.toMs === Infinity && matches(interval.fault)) interval.toMs = at;
+    }
   }
 
   /** Returns the intervals, with times relative to `zero`. */

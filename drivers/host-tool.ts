@@ -53,12 +53,13 @@ export function runTool(program: string, args: readonly string[], options: ToolO
     child.on('error', (error) => child.pid ?? finish(errnoOf(error)));
     if (child.pid === undefined) return;
     let room = outputMaxBytes;
-    for (const name of ['stdout', 'stderr'] as const)
+    for (const name of ['stdout', 'stderr'] as const) {
       child[name].on('data', (bytes: Buffer) => {
         output[name].push(bytes.subarray(0, Math.max(room, 0)));
         room -= bytes.length;
         if (room < 0) finish('ENOBUFS');
       });
+    }
     // The exit code explains why a tool did not read its input.
     child.stdin.on('error', () => undefined).end(input);
   })

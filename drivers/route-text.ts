@@ -128,17 +128,27 @@ export function parseRoute(line: string): Route {
     }
     const value = tokens.shift();
     if (value === undefined) throw new Error(`route: "${keyword}" needs a value`);
-    if (keyword === 'via') route.gateway = value;
-    else if (keyword === 'dev') route.nic = value;
-    else if (keyword === 'src') route.preferredSource = value;
-    else if (keyword === 'metric') route.metric = numberAfter(keyword, value);
-    else if (keyword === 'tos') route.tos = numberAfter(keyword, value);
-    else if (keyword === 'table') route.table = numberAfter(keyword, value);
-    else if (keyword === 'mtu') route.metrics = { ...route.metrics, [RTAX_MTU]: numberAfter(keyword, value) };
-    else if (keyword === 'advmss') route.metrics = { ...route.metrics, [RTAX_ADVMSS]: numberAfter(keyword, value) };
-    else if (keyword === 'proto')
+    if (keyword === 'via') {
+      route.gateway = value;
+    } else if (keyword === 'dev') {
+      route.nic = value;
+    } else if (keyword === 'src') {
+      route.preferredSource = value;
+    } else if (keyword === 'metric') {
+      route.metric = numberAfter(keyword, value);
+    } else if (keyword === 'tos') {
+      route.tos = numberAfter(keyword, value);
+    } else if (keyword === 'table') {
+      route.table = numberAfter(keyword, value);
+    } else if (keyword === 'mtu') {
+      route.metrics = { ...route.metrics, [RTAX_MTU]: numberAfter(keyword, value) };
+    } else if (keyword === 'advmss') {
+      route.metrics = { ...route.metrics, [RTAX_ADVMSS]: numberAfter(keyword, value) };
+    } else if (keyword === 'proto') {
       route.protocol = value === 'static' ? 4 : value === 'boot' ? 3 : numberAfter(keyword, value);
-    else throw new Error(`route: "${keyword}" is not supported in scenarios`);
+    } else {
+      throw new Error(`route: "${keyword}" is not supported in scenarios`);
+    }
   }
   if (route.nic === '') throw new Error(`route: "${line}" must name an interface with "dev"`);
   if (family === 4 && route.gateway === undefined) route.scope = 253;

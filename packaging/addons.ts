@@ -42,13 +42,15 @@ function nodeGyp({ prefix }: TargetNode): string {
  * Node, whereas baton's addon uses the stable Node-API.
  */
 function rebuildRawSocket(root: string, home: string, node: TargetNode, scratch: string): void {
-  if (!existsSync(join(node.prefix, 'include/node/node.h')))
+  if (!existsSync(join(node.prefix, 'include/node/node.h'))) {
     throw new PackagingError(
       `the headers of Node.js ${node.version} are missing from ${node.prefix}/include/node. Name a complete installation with --node.`,
     );
+  }
   console.error(`Compiling raw-socket for Node.js ${node.version} ...`);
-  for (const library of [RAW_SOCKET_PATH, 'node_modules/nan'])
+  for (const library of [RAW_SOCKET_PATH, 'node_modules/nan']) {
     cpSync(join(root, library), join(scratch, library), { recursive: true });
+  }
   const PATH = [dirname(node.executable), process.env['PATH']].join(delimiter);
   // A Node that uses shared libraries has their headers next to its own directory.
   const includes = node.prefix === '/usr' ? {} : { CPLUS_INCLUDE_PATH: join(node.prefix, 'include') };
@@ -68,8 +70,9 @@ export function adaptToNode(root: string, home: string, node: TargetNode, scratc
 
 export function assertBuiltForNode(home: string): void {
   const incompatible = runTool(join(home, 'bin/node'), ['-e', COMPATIBILITY_CHECK], { cwd: home, env: {} }).trim();
-  if (incompatible !== '')
+  if (incompatible !== '') {
     throw new PackagingError(
       `these files do not work with the package's Node.js:\n${incompatible}\nPut that Node.js first in PATH, and run: npm ci && npm run build`,
     );
+  }
 }

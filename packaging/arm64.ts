@@ -24,8 +24,9 @@ interface GypTarget {
 /** Throws a `PackagingError` that names what is missing. */
 export function requireArm64Tools(): void {
   requireTools({ [COMPILER]: 'gcc-aarch64-linux-gnu libc6-dev-arm64-cross' });
-  if (!existsSync('/usr/aarch64-linux-gnu/include/stdio.h'))
+  if (!existsSync('/usr/aarch64-linux-gnu/include/stdio.h')) {
     throw new PackagingError('the C library for arm64 is missing. Run: apt-get install libc6-dev-arm64-cross');
+  }
 }
 
 /** Replaces the binaries below `home`, the staged copy of `root`. Throws `PackagingError`. */

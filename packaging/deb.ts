@@ -51,8 +51,9 @@ function addControl(staged: StagedTree, { root, release, node }: BuildOptions, a
   const libraries = node.isCrossBuild ? arm64Libraries(staged.binaries) : sharedLibraries(staged);
   tree.write('DEBIAN/control', debianControlText(release, node, architecture, libraries, sizeKiB));
   if (!node.isEmbedded) tree.write('DEBIAN/triggers', `interest-noawait ${SYSTEM_NODE}\n`);
-  for (const script of ['preinst', 'postinst', 'prerm', 'postrm'])
+  for (const script of ['preinst', 'postinst', 'prerm', 'postrm']) {
     tree.write(`DEBIAN/${script}`, readScript(root, `debian/${script}`, DEBIAN_LAYOUT), EXECUTABLE_MODE);
+  }
 }
 
 function pack(tree: PackageTree, { release, out, compression }: BuildOptions, name: string): string {

@@ -33,8 +33,9 @@ function privateLibraries(program: string): SharedLibrary[] {
  */
 export function withoutPrefix(library: Buffer, prefix: string): Buffer {
   const [old, padded] = [Buffer.from(`${prefix}/`), Buffer.from('/etc/'.padEnd(Buffer.byteLength(prefix) + 1, '/'))];
-  if (padded.length > old.length)
+  if (padded.length > old.length) {
     throw new PackagingError(`the path ${prefix} is too short. Install Node.js in another directory.`);
+  }
   const copy = Buffer.from(library);
   for (let at = copy.indexOf(old); at >= 0; at = copy.indexOf(old, at + old.length)) padded.copy(copy, at);
   return copy;
@@ -64,10 +65,11 @@ export function embedNode(tree: PackageTree, home: string, node: TargetNode): st
   for (const path of [tree.resolve(program), ...added]) stripIfHarmless(path);
   const inside = `${realpathSync(tree.folder)}/`;
   const outside = privateLibraries(tree.resolve(program)).filter(({ path }) => !path?.startsWith(inside));
-  if (outside.length > 0)
+  if (outside.length > 0) {
     throw new PackagingError(
       `${node.executable} cannot be embedded, because a copy of it does not find ${outside.map(({ soname }) => soname).join(', ')} in ../lib. Use a Node.js from nodejs.org or conda-forge.`,
     );
+  }
   return added;
 }
 
@@ -90,10 +92,11 @@ function condaLicenses(node: TargetNode): BundledComponent[] {
     .map((name) => JSON.parse(readFileSync(join(folder, name), 'utf8')) as CondaRecord)
     .filter(({ files }) => files.some((file) => used.includes(file)))
     .map(({ name, version, license, files, extracted_package_dir: cache }) => {
-      if (cache === undefined || !existsSync(cache))
+      if (cache === undefined || !existsSync(cache)) {
         throw new PackagingError(
           `the license of ${name} is no longer in conda's package cache. Create the environment ${node.prefix} again.`,
         );
+      }
       const cached = join(cache, 'info/licenses');
       const texts = [
         ...(existsSync(cached) ? listFilesRecursively(cached).map((file) => join(cached, file)) : []),
@@ -134,10 +137,11 @@ export function nodeLicenses(node: TargetNode): BundledComponent[] {
   if (existsSync(join(node.prefix, 'conda-meta'))) return condaLicenses(node);
   const places = ['LICENSE', 'share/doc/node/LICENSE', 'share/doc/nodejs/LICENSE'].map((it) => join(node.prefix, it));
   const found = places.find((place) => existsSync(place));
-  if (found === undefined)
+  if (found === undefined) {
     throw new PackagingError(
       `the package must include the license of Node, which was not found at ${places.join(' or ')}`,
     );
+  }
   return [
     {
       name: 'node',

@@ -53,8 +53,9 @@ export async function withStagedTree(
   pack: (staged: StagedTree) => string,
 ): Promise<string> {
   const { root, release, node } = options;
-  if (!existsSync(join(root, RAW_SOCKET_PATH)))
+  if (!existsSync(join(root, RAW_SOCKET_PATH))) {
     throw new PackagingError('the optional dependency raw-socket is not installed. Run: npm ci');
+  }
   // raw-socket works only with the version of Node that it was compiled for. Without it, baton runs the ping program.
   const libraries = runtimeLibraries(readJson<NpmLockFile>(root, 'package-lock.json')).filter(
     ({ folder }) => !node.isCrossBuild || folder !== RAW_SOCKET_PATH,
@@ -111,8 +112,9 @@ function addLicenses(
 
 function addSystemFiles(tree: PackageTree, root: string, layout: Layout, scratch: string): void {
   tree.write('usr/bin/baton', readScript(root, 'scripts/baton', layout), EXECUTABLE_MODE);
-  for (const unit of ['batond.service', 'baton-gate.service', 'baton-tie-breaker.service'])
+  for (const unit of ['batond.service', 'baton-gate.service', 'baton-tie-breaker.service']) {
     tree.copy(join(root, 'docs', unit), join(layout.units, unit));
+  }
   tree.copy(join(root, 'packaging/scripts/keeper.conf'), join(layout.units, 'baton-keeper-.service.d/no-restart.conf'));
   const { bash, zsh } = generateShellCompletions(root, scratch);
   tree.write('usr/share/bash-completion/completions/baton', bash);
@@ -134,14 +136,16 @@ export function addManPages(tree: PackageTree, root: string, { date }: Release):
 /** Adds the documentation with the same layout as in the repository, so that relative links keep working. */
 export function addDocs(tree: PackageTree, root: string): void {
   const pages = ['README.md', 'SECURITY.md', ...listFilesRecursively(join(root, 'docs')).map((path) => `docs/${path}`)];
-  for (const path of pages.filter((it) => !/\.service$|^docs\/samples\//.test(it)))
+  for (const path of pages.filter((it) => !/\.service$|^docs\/samples\//.test(it))) {
     tree.copy(join(root, path), join(DOC, path));
+  }
   for (const name of listFilesRecursively(join(root, 'docs/samples'))) {
     const text = readText(root, `docs/samples/${name}`);
     tree.write(`${DOC}/examples/${name}`, text, text.startsWith('#!') ? EXECUTABLE_MODE : undefined);
   }
-  for (const name of listFilesRecursively(join(root, 'packaging/ansible')))
+  for (const name of listFilesRecursively(join(root, 'packaging/ansible'))) {
     tree.copy(join(root, 'packaging/ansible', name), `${DOC}/examples/ansible/${name}`);
+  }
   tree.copy(join(root, 'src/config/reference.yaml'), `${DOC}/examples/reference.yaml`);
   tree.link('../examples', `${DOC}/docs/samples`);
   tree.link('../../examples/reference.yaml', `${DOC}/src/config/reference.yaml`);

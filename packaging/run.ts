@@ -73,8 +73,9 @@ function buildOptionsFromArgs(args: string[]): [FormatName, BuildOptions][] {
   const { node: named, out: outFlag = '.', compression = 'xz' } = flags;
   const tools = names.flatMap((name) => Object.entries(FORMATS[name].tools));
   requireTools({ ...Object.fromEntries(tools), strip: 'binutils', cc: 'gcc' });
-  if (!['xz', 'gzip', 'none'].includes(compression))
+  if (!['xz', 'gzip', 'none'].includes(compression)) {
     throw new PackagingError(`unknown compression "${compression}"\nusage: ${USAGE}`);
+  }
   for (const name of names) checkVersion(name, flags[`${name}-version`]);
   const root = fileURLToPath(packageRoot());
   const ofCommit = releaseFromGit(root);
@@ -99,18 +100,21 @@ function buildOptionsFromArgs(args: string[]): [FormatName, BuildOptions][] {
 function wantsCrossBuild({ arch, node = 'system' }: Record<string, string | undefined>): boolean {
   const own = process.arch === 'x64' ? 'amd64' : process.arch;
   if (selection === 'all' ? own !== 'amd64' : (arch ?? own) === own) return false;
-  if (arch !== undefined && (arch !== 'arm64' || own !== 'amd64'))
+  if (arch !== undefined && (arch !== 'arm64' || own !== 'amd64')) {
     throw new PackagingError(`cannot build for "${arch}" on ${own}. The only cross build is for arm64 on amd64.`);
-  if (arch !== undefined && node !== 'system')
+  }
+  if (arch !== undefined && node !== 'system') {
     throw new PackagingError("a cross build uses the server's Node.js. To embed one, build on an arm64 machine.");
+  }
   requireArm64Tools();
   return true;
 }
 
 function checkVersion(name: FormatName, version: string | undefined): void {
   const { validVersion, title } = FORMATS[name];
-  if (version !== undefined && !validVersion.test(version))
+  if (version !== undefined && !validVersion.test(version)) {
     throw new PackagingError(`${version} is not a valid ${title} package version; expected a version such as 1.2.0-1`);
+  }
 }
 
 /** Resolves the output directory and checks that it is writable. */
@@ -133,8 +137,9 @@ function releaseFromGit(root: string): Release {
   const { status, stdout } = spawnSync('git', ['log', '-1', '--format=%ct%n%an%n%ae'], { cwd: root, encoding: 'utf8' });
   const [seconds, author, address] = status === 0 ? stdout.trim().split('\n') : [];
   const { DEBFULLNAME: name = author, DEBEMAIL: email = address } = process.env;
-  if (!name || !email)
+  if (!name || !email) {
     throw new PackagingError('cannot determine the package maintainer from git. Set DEBFULLNAME and DEBEMAIL.');
+  }
   const date = seconds === undefined ? new Date() : new Date(Number(seconds) * 1000);
   return { version: debianVersion(packageVersion(), date), maintainer: `${name} <${email}>`, date };
 }
@@ -142,10 +147,11 @@ function releaseFromGit(root: string): Release {
 async function build(name: FormatName, options: BuildOptions): Promise<string> {
   console.error(describeNode(options.node));
   const endOfLife = describeNodeEndOfLife(options.node.version, new Date());
-  if (endOfLife !== null && !options.node.isCrossBuild)
+  if (endOfLife !== null && !options.node.isCrossBuild) {
     console.error(
       `${script}: warning: ${endOfLife}. For production, name a supported version with --node PATH, or install micromamba and omit --node so that the build downloads one.`,
     );
+  }
   const file = await FORMATS[name].build(options);
   console.log(file);
   return file;
@@ -153,8 +159,9 @@ async function build(name: FormatName, options: BuildOptions): Promise<string> {
 
 try {
   const files: string[] = [];
-  for (const [name, options] of buildOptionsFromArgs(process.argv.slice(selection === undefined ? 2 : 3)))
+  for (const [name, options] of buildOptionsFromArgs(process.argv.slice(selection === undefined ? 2 : 3))) {
     files.push(await build(name, options));
+  }
   if (selection === 'all') console.log(writeChecksums(files));
 } catch (error) {
   if (!(error instanceof PackagingError)) throw error;

@@ -44,8 +44,9 @@ export async function addRuntime(
   );
   const paths = [...packedByNpm(root).filter((path) => !NOT_NEEDED_AT_RUNTIME.test(path)), ...lab, ...ofLibraries];
   const isProgram = (path: string): boolean => path.startsWith('build/') && !path.endsWith('.node');
-  for (const path of paths)
+  for (const path of paths) {
     tree.copy(join(root, path), join(directory, path), isProgram(path) ? EXECUTABLE_MODE : undefined);
+  }
   for (const path of paths.filter((it) => /\.[cm]?js$/.test(it))) removeShebang(tree, join(directory, path));
   const home = tree.resolve(directory);
   const ofNode = node.isEmbedded ? embedNode(tree, directory, node) : [];

@@ -56,10 +56,11 @@ function namedNode(choice: string): TargetNode {
   const isFolder = !isSystem && existsSync(choice) && statSync(choice).isDirectory();
   const program = isSystem ? SYSTEM_NODE : join(choice, isFolder ? 'bin/node' : '');
   const node = inspect(program, !isSystem);
-  if (node === null)
+  if (node === null) {
     throw new PackagingError(
       `${program} is not a Node.js that runs on this machine. --node takes the word "system", the path of a node binary, or the directory that contains bin/node.`,
     );
+  }
   return node;
 }
 
@@ -74,14 +75,16 @@ export function selectNode(choice: string | undefined, isInstalledPackage: (path
   };
   const node =
     choice === undefined ? defaultNode(namedNode(process.execPath), system(), new Date()) : namedNode(choice);
-  if (majorOf(node) < MAJOR_MIN)
+  if (majorOf(node) < MAJOR_MIN) {
     throw new PackagingError(
       `baton needs Node.js ${MAJOR_MIN} or newer, but ${node.executable} is version ${node.version}. Name a newer one with --node PATH.`,
     );
-  if (node.isEmbedded && node.isFromDistribution)
+  }
+  if (node.isEmbedded && node.isFromDistribution) {
     throw new PackagingError(
       `${node.executable} needs other files of this distribution and cannot be embedded. Use --node system to depend on it, or --node PATH to embed a Node.js from nodejs.org or conda-forge.`,
     );
+  }
   return node;
 }
 
@@ -102,10 +105,11 @@ function isRelocatable({ executable }: TargetNode): boolean {
 export function provideSupportedNode(): string {
   const running = namedNode(process.execPath);
   if (isFitForRelease(running, new Date()) && isRelocatable(running)) return running.executable;
-  if (!hasTool('micromamba'))
+  if (!hasTool('micromamba')) {
     throw new PackagingError(
       `Node.js ${running.version}, which runs this build, is past its end of life or cannot be embedded. Unpack Node.js ${RELEASE_MAJOR} from nodejs.org and name it with --node PATH, or install micromamba so that the build can download it.`,
     );
+  }
   const prefix = join(homedir(), '.cache/baton/package-node');
   mkdirSync(dirname(prefix), { recursive: true });
   // The lock lasts until this process exits, so that another build cannot replace the environment meanwhile.

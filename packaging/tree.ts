@@ -49,8 +49,9 @@ export class PackageTree {
 
   #prepared(path: string): string {
     mkdirSync(dirname(this.resolve(path)), { recursive: true });
-    for (let above = dirname(path); above !== '.'; above = dirname(above))
+    for (let above = dirname(path); above !== '.'; above = dirname(above)) {
       chmodSync(this.resolve(above), EXECUTABLE_MODE);
+    }
     chmodSync(this.folder, EXECUTABLE_MODE);
     return this.resolve(path);
   }

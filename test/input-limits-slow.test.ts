@@ -73,10 +73,11 @@ test.each(
     (read) => [read.name, read] as const,
   ),
 )('%s refuses a device, a huge file and a pipe without a writer', async (name, read: (path: string) => unknown) => {
-  for (const path of ['/dev/zero', file('huge', 257 * MIB), pipe(name)])
+  for (const path of ['/dev/zero', file('huge', 257 * MIB), pipe(name)]) {
     await expect(Promise.resolve(path).then(read)).rejects.toThrow(
       /limit of \d+ MiB|not a regular file|no program writes/,
     );
+  }
 });
 
 test('a text file may be a pipe', async () => {

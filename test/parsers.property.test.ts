@@ -111,8 +111,9 @@ test('a text is the same in every encoding and with every line ending', () => {
     fc.tuple(textOf('a', 'ä', '😀', '\n'), fc.constantFrom('\n', '\r', '\r\n'), fc.constantFrom('', '\ufeff')),
     ([text, end, mark]) => {
       const saved = `${mark}#${text.replaceAll('\n', end)}`;
-      for (const bytes of [Buffer.from(saved), Buffer.from(saved, 'utf16le'), Buffer.from(saved, 'utf16le').swap16()])
+      for (const bytes of [Buffer.from(saved), Buffer.from(saved, 'utf16le'), Buffer.from(saved, 'utf16le').swap16()]) {
         expect(decodeTextFile(bytes)).toBe(`#${text}`);
+      }
     },
   );
 });

@@ -30,7 +30,9 @@ async function send(method, body, signal) {
     request(url, { method, agent, signal }, resolve).on('error', reject).end(body),
   );
   const answer = await text(response);
-  if (response.statusCode !== 200) throw new Error(`${response.statusCode} ${answer}`);
+  if (response.statusCode !== 200) {
+    throw new Error(`${response.statusCode} ${answer}`);
+  }
   return answer;
 }
 

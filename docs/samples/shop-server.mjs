@@ -14,7 +14,9 @@ const [file = 'orders', port = '8080'] = process.argv.slice(2);
 await appendFile(file, '');
 
 async function serve(request) {
-  if (request.method !== 'POST') return (await readFile(file, 'utf8')).split('\n').length - 1;
+  if (request.method !== 'POST') {
+    return (await readFile(file, 'utf8')).split('\n').length - 1;
+  }
   await appendFile(file, `${await text(request)}\n`);
   // The server stores an order before it responds. A client that retries a request interrupted here would order twice.
   await sleep(50);

@@ -52,11 +52,15 @@ export class LaunchedChild implements RunningCommand {
       const number = Number(this.#unread.toString('latin1', 1, REPLY_HEADER_LENGTH));
       const end = REPLY_HEADER_LENGTH + (kind === 'o' ? number : 0);
       if (this.#unread.length < end) return;
-      if (kind === 'o') onOutput(this.#unread.subarray(REPLY_HEADER_LENGTH, end));
-      else if (kind === 'x') this.#outcome = { how: 'exited', code: number };
-      else if (kind === 'k') this.#outcome = { how: 'killed', signal: signalName(number) };
-      else if (kind === 'r')
+      if (kind === 'o') {
+        onOutput(this.#unread.subarray(REPLY_HEADER_LENGTH, end));
+      } else if (kind === 'x') {
+        this.#outcome = { how: 'exited', code: number };
+      } else if (kind === 'k') {
+        this.#outcome = { how: 'killed', signal: signalName(number) };
+      } else if (kind === 'r') {
         this.#outcome = { how: 'refused', text: `the command could not be started: ${getSystemErrorName(-number)}` };
+      }
       this.#unread = this.#unread.subarray(end);
     }
   }

@@ -46,8 +46,9 @@ export class EtcdArbiter {
 
   /** Sends a request to etcd. It never throws, and returns within `withinMs` unless this thread itself is delayed. */
   async ask(request: ArbiterRequest, withinMs: Ms): Promise<ArbiterRegisterResponse> {
-    if (request.ask === 'look' || request.ask === 'put')
+    if (request.ask === 'look' || request.ask === 'put') {
       return unknown('an etcd arbiter does not support disk requests');
+    }
     const isRead = request.ask === 'read';
     const text = isRead ? '' : serializeArbiterRecord(request.record, new Date());
     const [path, body] = isRead
@@ -124,14 +125,16 @@ export class EtcdArbiter {
     if (range === undefined) return unknown('etcd did not return the result of the transaction');
     const found = parseRangeResponse(range);
     if (succeeded !== true) {
-      if (found === 'missing' && request.ask === 'create')
+      if (found === 'missing' && request.ask === 'create') {
         return unknown('etcd reported that the key exists, but did not return it');
+      }
       // The text includes the time of writing, so only another copy of this request can have stored it.
       const isOwn = found !== null && found !== 'missing' && found.text === text;
       return this.#toAnswer(found, isOwn ? 'done' : 'refused');
     }
-    if (found === 'missing' || found === null)
+    if (found === 'missing' || found === null) {
       return unknown('etcd accepted the write, but the key was missing afterwards');
+    }
     return this.#toAnswer(found, 'done');
   }
 
@@ -140,10 +143,11 @@ export class EtcdArbiter {
     if (found === 'missing') return { outcome: 'missing' };
     if (found === null) return unknown('the server did not send a valid etcd response');
     const record: ArbiterRecord | null = parseArbiterRecord(found.text);
-    if (record === null)
+    if (record === null) {
       return unknown(
         `the etcd key ${fromBase64(this.#key)} contains a value that baton did not write: ${found.text.slice(0, 80)}`,
       );
+    }
     this.#last = found;
     return { outcome, stamp: found.token, record };
   }

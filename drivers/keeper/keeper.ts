@@ -148,12 +148,14 @@ export class KeeperClient {
       if (alive.includes(id) && known.run.endedBy === 'loss') continue;
       const record = readRecord(this.#folder, id) ?? known;
       this.#records.set(id, record);
-      if (record.run.isGone || alive.includes(id)) this.#reportChange(record);
+      if (record.run.isGone || alive.includes(id)) {
+        this.#reportChange(record);
+      }
       // Rule X5: a package stays held until its programs are confirmed stopped. If their supervisor (the keeper) is
       // unreachable, they may still be running.
-      else if (record.isTaken)
+      else if (record.isTaken) {
         this.#reportChange(record, 'lost', this.#connection === null && record.run.exclusive ? 'stuck' : 'gone');
-      else {
+      } else {
         this.#forget(id);
         this.#options.take({ kind: 'program-unsent', id });
       }
@@ -268,9 +270,11 @@ export class KeeperClient {
       record.saidLast = `${record.saidLast ?? ''}${said}`.slice(-SECRET_LENGTH_MAX);
       // A monitor prints the same output every few seconds, so only its last line is logged, and only if it fails.
       if (run.does !== 'monitor' && run.does !== 'look') this.#options.said(run, text);
-    } else if (report === 'gone' || report === 'stuck' || (run.does === 'start' && report !== 'taken'))
+    } else if (report === 'gone' || report === 'stuck' || (run.does === 'start' && report !== 'taken')) {
       this.#reportChange(record, report);
-    else applyKeeperReport(record, report);
+    } else {
+      applyKeeperReport(record, report);
+    }
   }
 
   #reportChange(record: ProgramRecord, ...reports: string[]): void {

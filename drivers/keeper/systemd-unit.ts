@@ -49,12 +49,16 @@ export function takeUnitFact(record: Pick<ProgramRecord, 'run' | 'mainPids'>, li
   if (run.kind !== 'systemd') return false;
   const [keyword, first, second] = line.split(' ');
   // An umbrella unit has these lines for each member.
-  if (keyword === 'main-process') (record.mainPids ??= []).push(Number(first));
-  else if (keyword === 'inactive-period') {
+  if (keyword === 'main-process') {
+    (record.mainPids ??= []).push(Number(first));
+  } else if (keyword === 'inactive-period') {
     const [since, until] = [Number(first) / 1000, Number(second) / 1000];
     if (since > (run.inactive?.since ?? 0)) run.inactive = { since, ...(until > since && { until }) };
-  } else if (keyword === 'unit-state' && (first === 'changing' || first === 'stopped')) run.unitState = first;
-  else return false;
+  } else if (keyword === 'unit-state' && (first === 'changing' || first === 'stopped')) {
+    run.unitState = first;
+  } else {
+    return false;
+  }
   return true;
 }
 

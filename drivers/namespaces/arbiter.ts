@@ -31,8 +31,9 @@ export function locateEtcdMembers(
   if (arbiter === undefined) return [];
   return [arbiter, ...members].map((member) => {
     const address = clients[member]?.addresses[0]!.split('/')[0];
-    if (address === undefined)
+    if (address === undefined) {
       throw new Error(`the arbiter is configured to run on "${member}", but the topology has no client with that name`);
+    }
     return { name: member, namespace: namespaceOf(member), address };
   });
 }
@@ -176,8 +177,9 @@ export class LabEtcdCluster {
   async #untilReady(member: Member): Promise<void> {
     const deadline = performance.now() + READY_WITHIN_MS;
     for (;;) {
-      if (!member.running?.isRunning)
+      if (!member.running?.isRunning) {
         throw new Error(`etcd exited during startup: ${member.running?.stderrTail ?? ''}`);
+      }
       if ((await this.#etcdctl(member, ['get', 'ready'])).code === 0) return;
       if (performance.now() > deadline) throw new Error(`etcd does not answer: ${member.running.stderrTail}`);
       await sleep(50);

@@ -12,8 +12,9 @@ export type DaemonFault = Extract<
 
 /** Injects a fault into the etcd arbiter. Resolves to a function that undoes it, or to null if there is nothing to undo. */
 export async function injectArbiterFault(arbiter: LabEtcdCluster, fault: ArbiterFault): Promise<UndoFault | null> {
-  if (isDiskOnlyFault(fault))
+  if (isDiskOnlyFault(fault)) {
     throw new Error(`the fault ${fault.fault} needs a disk arbiter, but this cluster uses etcd`);
+  }
   switch (fault.fault) {
     case 'arbiter-off':
       return undoForMembers(await arbiter.stop(fault.member), (name) => arbiter.start(name));
@@ -80,10 +81,11 @@ export async function injectDaemonFault(
       ending.addEventListener('abort', cancel);
       return async () => {
         ending.removeEventListener('abort', cancel);
-        if (!(await disarm()))
+        if (!(await disarm())) {
           throw new Error(
             `batond on ${fault.node} was not killed, because it sent fewer than ${fault.step} netlink messages`,
           );
+        }
         await daemon.start();
       };
     }

@@ -190,10 +190,11 @@ export class DaemonProcess {
         running.control?.close();
         running.control = null;
       }
-      if (performance.now() > deadline)
+      if (performance.now() > deadline) {
         throw new Error(
           `${this.#location.node}: batond is not ready after ${READY_WITHIN_MS / 1000} s\n${this.#logTail()}`,
         );
+      }
       await sleep(POLL_INTERVAL_MS);
     }
     throw new Error(`${this.#location.node}: batond exited during startup\n${this.#logTail()}`);
@@ -302,8 +303,9 @@ export class DaemonProcess {
 
 /** Deletes a directory's contents but not the directory itself, which may be a mount point. */
 async function emptyDirectory(folder: string): Promise<void> {
-  for (const name of await readdir(folder).catch(() => []))
+  for (const name of await readdir(folder).catch(() => [])) {
     await rm(join(folder, name), { recursive: true, force: true });
+  }
 }
 
 export function batonExecutablePath(): string {

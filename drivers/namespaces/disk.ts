@@ -31,6 +31,7 @@ export async function fillDisk(directory: string): Promise<() => Promise<void>> 
 /** Unmounts every file system under the directory. */
 export async function unmountBelow(folder: string): Promise<void> {
   const mounts = (await readFile('/proc/self/mounts', 'utf8')).split('\n').map((line) => line.split(' ')[1] ?? '');
-  for (const mount of mounts.filter((path) => path.startsWith(`${folder}/`)))
+  for (const mount of mounts.filter((path) => path.startsWith(`${folder}/`))) {
     await runUnchecked('umount', ['-l', mount]);
+  }
 }

@@ -20,8 +20,9 @@ const FOLDER = '/lab/';
 export function withFenceCommandPaths(scenario: Scenario, prefix: string): Scenario {
   const { cluster, later, differs, files } = scenario;
   const substitute = (value: unknown): unknown => {
-    if (typeof value === 'string')
+    if (typeof value === 'string') {
       return value.startsWith(FOLDER) ? `${labCommandDirectory(prefix)}/${value.slice(FOLDER.length)}` : value;
+    }
     if (Array.isArray(value)) return value.map(substitute);
     if (!isRecord(value)) return value;
     return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, substitute(inner)]));
@@ -35,8 +36,9 @@ export async function installFenceCommands(scenario: Scenario, labNetwork: LabNe
   const folder = labCommandDirectory(prefix);
   await mkdir(folder, { mode: 0o755 });
   for (const [name, plan] of Object.entries(fences)) {
-    if (plan.shuts === 'storage')
+    if (plan.shuts === 'storage') {
       throw new Error('a fence device that cuts storage is available only in the simulator');
+    }
     const path = join(folder, name);
     await writeFile(path, script(path, labNetwork, plan, Object.keys(nodes)));
     await chmod(path, 0o755);

@@ -79,10 +79,11 @@ export class FuseFile {
     child.stderr!.setEncoding('utf8').on('data', (text: string) => (stderrText += text));
     const serving = file.#serve();
     const code = await new Promise((resolve) => child.on('close', resolve).on('error', () => resolve(127)));
-    if (code !== 0)
+    if (code !== 0) {
       throw new Error(
         `cannot mount a test disk for the scenario: ${stderrText.trim() || `mount exited with code ${String(code)}`}`,
       );
+    }
     void serving;
     return file;
   }

@@ -38,8 +38,9 @@ export class LabIsolation {
   static async start(): Promise<LabIsolation> {
     const isolation = new LabIsolation();
     const ready = once(isolation.#init.stdout!, 'data').then(() => true);
-    if (!(await Promise.race([ready, isolation.#ended.then(() => false)])))
+    if (!(await Promise.race([ready, isolation.#ended.then(() => false)]))) {
       throw new Error('the lab cannot create a PID namespace');
+    }
     return isolation;
   }
 

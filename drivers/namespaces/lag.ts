@@ -17,8 +17,9 @@ function supportsLinkKind(kind: string): boolean {
 /** Returns the reason why this topology's bonds and teams cannot be built on this host, or null if they can. */
 export function lagUnavailableReason({ lags }: Scenario['topology']): LabUnavailableReason {
   const kinds = new Set(Object.values(lags).flatMap((own) => Object.values(own).map(({ kind }) => kind)));
-  if (kinds.has('lacp'))
+  if (kinds.has('lacp')) {
     return 'the switches of the kernel lab do not speak LACP, so only the simulator runs this scenario';
+  }
   if (kinds.has('bond') && !supportsLinkKind('bond')) return 'this kernel has no bonding driver';
   if (!kinds.has('team')) return null;
   if (!supportsLinkKind('team')) return 'this kernel has no team driver';
@@ -29,14 +30,16 @@ export function lagUnavailableReason({ lags }: Scenario['topology']): LabUnavail
 /** Creates the bonds and teams. Ports must be down to be enslaved, and the kernel sets them up again. */
 export async function createLags(namespace: string, lags: Lags = {}): Promise<void> {
   for (const [lag, { kind, ports, primary }] of Object.entries(lags)) {
-    if (kind === 'team') await startTeam(namespace, lag, ports);
-    else
+    if (kind === 'team') {
+      await startTeam(namespace, lag, ports);
+    } else {
       await runIpBatch(namespace, [
         `link add name ${lag} type bond mode active-backup miimon 100`,
         ...ports.map((port) => `link set ${port} down`),
         ...ports.map((port) => `link set ${port} master ${lag}`),
         ...(primary === undefined ? [] : [`link set ${lag} type bond primary ${primary}`]),
       ]);
+    }
   }
 }
 

@@ -16,7 +16,8 @@ export async function installLaterFile(
   // This makes the next daemon run the file at once, as `baton apply --local` does, even if no daemon is running now.
   const path = join(daemon.stateDirectory, 'accepted.json');
   const text = await readFile(path, 'utf8').catch(() => null);
-  if (text !== null)
+  if (text !== null) {
     await replaceFile(path, JSON.stringify({ ...(JSON.parse(text) as object), isUntested: true, isFileChosen: true }));
+  }
   return null;
 }

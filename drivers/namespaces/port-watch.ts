@@ -76,8 +76,9 @@ export class SwitchPortObserver {
     this.#observations.set(mac, known);
     known.push({ node: cable.owner, nic: cable.nic, at });
     // The prober reads the ports in turn, so reports may arrive out of order and must be sorted.
-    for (let i = known.length - 1; i > 0 && known[i - 1]!.at > at; i--)
+    for (let i = known.length - 1; i > 0 && known[i - 1]!.at > at; i--) {
       [known[i - 1], known[i]] = [known[i]!, known[i - 1]!];
+    }
   }
 
   /** Returns the node that had last sent from this MAC at the given time, or null if none had yet. */

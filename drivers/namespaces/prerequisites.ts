@@ -24,15 +24,18 @@ const ARBITER_PROGRAMS: Record<string, string> = { etcd: 'etcd-server', etcdctl:
  * can run.
  */
 export function kernelLabUnavailableReason(scenario?: Scenario): LabUnavailableReason {
-  if (scenario?.topology.router ?? scenario?.topology.provider)
+  if (scenario?.topology.router ?? scenario?.topology.provider) {
     return 'a topology with a router or a provider runs only in the simulator. Use --on simulator';
-  if (Object.keys({ ...scenario?.topology.vlans, ...scenario?.topology.untagged }).length > 0)
+  }
+  if (Object.keys({ ...scenario?.topology.vlans, ...scenario?.topology.untagged }).length > 0) {
     return 'the switches of the kernel lab have no VLANs. Use --on simulator';
+  }
   const unsupported = scenario ? [...withStandIns(scenario).unsupported] : [];
   if (unsupported.length > 0) return `the kernel lab has no stand-in for ${unsupported.join(', ')}. Use --on simulator`;
   if (process.getuid?.() !== 0) return 'running on the kernel needs root, because it creates network namespaces';
-  if (!canCreateNamespaces())
+  if (!canCreateNamespaces()) {
     return 'running on the kernel needs permission to create network namespaces with their own mounts, processes, sysctls and IPv6. In a container, use docker run --privileged';
+  }
   const wanted = existsSync(proberExecutablePath()) ? PROGRAMS : { ...PROGRAMS, ...COMPILER };
   if (scenario === undefined) return missingProgramsMessage(wanted);
   return (

@@ -126,13 +126,19 @@ export class NetworkProbeProcess {
   }
 
   #handleLine(report: ProberLine): void {
-    if (report.probe !== undefined) this.#handleProbe(report.probe, report);
-    else if (report.tcp !== undefined) this.#handleConnection(report.tcp, report);
-    else if (report.round !== undefined) this.#onWatched?.(report as AddressOwnerProbeReport);
-    else if (report.port !== undefined) this.#onMacSeen?.(report as MacOnPortReport);
-    else if (report.replayed !== undefined) this.#onReplayed?.(report.replayed);
-    else if (report.multicast !== undefined) this.#datagrams.push(report.multicast);
-    else if (report.announced !== undefined)
+    if (report.probe !== undefined) {
+      this.#handleProbe(report.probe, report);
+    } else if (report.tcp !== undefined) {
+      this.#handleConnection(report.tcp, report);
+    } else if (report.round !== undefined) {
+      this.#onWatched?.(report as AddressOwnerProbeReport);
+    } else if (report.port !== undefined) {
+      this.#onMacSeen?.(report as MacOnPortReport);
+    } else if (report.replayed !== undefined) {
+      this.#onReplayed?.(report.replayed);
+    } else if (report.multicast !== undefined) {
+      this.#datagrams.push(report.multicast);
+    } else if (report.announced !== undefined) {
       this.#announcements.push({
         at: report.at!,
         client: this.#owner,
@@ -140,6 +146,7 @@ export class NetworkProbeProcess {
         mac: report.mac!,
         form: report.form!,
       });
+    }
   }
 
   #handleProbe(address: string, report: ProberLine): void {

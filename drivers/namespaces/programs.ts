@@ -49,9 +49,11 @@ export async function processesWith(namespace: string, file: 'environ' | 'comm',
   const read = (pid: number, name: string): Promise<string> =>
     readFile(`/proc/${pid}/${name}`, 'latin1').catch(() => '');
   const found: { pid: number; startedAt: number }[] = [];
-  for (const pid of await namespacePids(namespace))
-    if ((await read(pid, file)).split(/[\0\n]/).includes(value))
+  for (const pid of await namespacePids(namespace)) {
+    if ((await read(pid, file)).split(/[\0\n]/).includes(value)) {
       found.push({ pid, startedAt: Number((await read(pid, 'stat')).split(' ')[21]) });
+    }
+  }
   return found.sort((a, b) => a.startedAt - b.startedAt || a.pid - b.pid).map(({ pid }) => pid);
 }
 
@@ -67,10 +69,11 @@ export async function injectProgramFault(
     { fault: 'keeper-forget' | `program-${'monitor-hang' | 'restart' | 'stray' | 'mount-held'}` }
   >,
 ): Promise<UndoFault | null> {
-  if (fault.fault === 'keeper-kill') signalAll(await processesWith(namespace, 'comm', 'baton-keeper'), 'SIGKILL');
-  else if (fault.fault === 'program-die')
+  if (fault.fault === 'keeper-kill') {
+    signalAll(await processesWith(namespace, 'comm', 'baton-keeper'), 'SIGKILL');
+  } else if (fault.fault === 'program-die') {
     signalAll((await runningProgramPids(namespace, fault.package)).slice(fault.nth - 1, fault.nth), 'SIGKILL');
-  else {
+  } else {
     const path = join(labCommandDirectory(prefix), [fault.node, fault.package, fault.command, fault.fault].join('.'));
     await writeFile(path, `${faultScript(fault)}\n`);
     return () => rm(path, { force: true });

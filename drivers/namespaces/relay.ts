@@ -29,8 +29,9 @@ interface RelayedPort {
 }
 
 function relayedPorts(labNetwork: LabNetwork, fault: Disturbance): RelayedPort[] {
-  if ('trunk' in fault && fault.trunk !== undefined)
+  if ('trunk' in fault && fault.trunk !== undefined) {
     return trunkEnds(labNetwork.wiring, fault.trunk).map((port) => ({ port }));
+  }
   if (!fault.at) return nodeAndClientCables(labNetwork).map(({ port }) => ({ port }));
   const cable = cableAtNic(labNetwork.wiring, fault.at);
   // Frames that this NIC sends leave the switch by the other ports.

@@ -56,10 +56,11 @@ export class EmulatedSerialLine {
     const foreign = plan?.devices.find(
       (device, i, all) => dirname(device) !== labCommandDirectory(prefix) || all.indexOf(device) < i,
     );
-    if (foreign !== undefined)
+    if (foreign !== undefined) {
       throw new Error(
         `serial: a scenario cannot use the real device ${foreign}. Give each node its own emulated device, in the form /lab/NAME.`,
       );
+    }
     return plan === null ? null : EmulatedSerialLine.open(plan.nodes, plan.devices, plan.baud);
   }
 

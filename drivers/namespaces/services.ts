@@ -108,8 +108,9 @@ export class LabHttpServices {
       .filter((pkg) => pkg.name === name)
       .flatMap(({ checks: all = [] }) => (nth === undefined ? all : all.slice(nth - 1, nth)));
     const ports = this.#labPortsAmong(checks.map(servedPort));
-    if (ports.length === 0)
+    if (ports.length === 0) {
       throw new Error(`package ${name} has no health check that connects to one of the lab's servers`);
+    }
     await Promise.all(ports.map((port) => end(this.#running.get(`${node} ${port}`)!)));
     return async () => void (await Promise.all(ports.map((port) => this.#open(node, port))));
   }

@@ -81,8 +81,9 @@ export class EmulatedArbiterDisk {
     await this.#takeTime();
     // Writing to another cluster's disk fails the test only if the process has already read that disk's header. A real
     // disk cannot be swapped behind an open descriptor between the header check and the write.
-    if (this.#foreign !== null && this.#warned.has(pid))
+    if (this.#foreign !== null && this.#warned.has(pid)) {
       this.#onFailure(new Error('baton wrote to the arbiter disk of a different cluster'));
+    }
     if (this.#foreign !== null) return 0;
     if (this.#writeFails !== 0 || this.#isCutOff(pid)) return -(this.#writeFails || FUSE_ERRNO.EIO);
     bytes.copy(this.#bytes, at);
@@ -156,8 +157,9 @@ export class EmulatedArbiterDisk {
   #tear(node: string): void {
     for (let place = 0; place < MAX_NODE_SLOTS; place++) {
       const record = this.#bytes.subarray(recordOffset(place), recordOffset(place) + 512);
-      if (record.toString('utf8', NAME.at, NAME.at + record.readUInt8(NAME.lengthAt)) === node)
+      if (record.toString('utf8', NAME.at, NAME.at + record.readUInt8(NAME.lengthAt)) === node) {
         record.writeUInt8(record.readUInt8(TORN_AT) ^ 0xff, TORN_AT);
+      }
     }
   }
 
@@ -178,8 +180,9 @@ export async function injectPartition(
 ): Promise<UndoFault[]> {
   const groups = fault.fault === 'split' ? fault.groups : [[fault.from], [fault.to]];
   const beside = groups.find((group) => group.includes(ARBITER));
-  if (disks.length === 0 || beside === undefined)
+  if (disks.length === 0 || beside === undefined) {
     return [await injectWireFault(labNetwork, fault)].filter((undo) => undo !== null);
+  }
   const away = groups.filter((group) => group !== beside).flat();
   const undos = disks.flatMap((disk) => away.map((node) => disk.cutOff(node)));
   const parts = groups.map((group) => group.filter((name) => name !== ARBITER)).filter((group) => group.length > 0);

@@ -105,11 +105,12 @@ const STUCK_MS = 1_000_000_000;
 async function setUpClient(client: string, scenario: Scenario, namespaceOf: NamespaceResolver): Promise<void> {
   const namespace = namespaceOf(client);
   const { addresses, stuck, gateway } = scenario.topology.clients[client]!;
-  if (stuck)
+  if (stuck) {
     await setSysctls(namespace, {
       [`net/ipv4/neigh/${CLIENT_NIC}/base_reachable_time_ms`]: STUCK_MS,
       [`net/ipv6/neigh/${CLIENT_NIC}/base_reachable_time_ms`]: STUCK_MS,
     });
+  }
   await runIpBatch(namespace, [
     'link set lo up',
     `link set ${CLIENT_NIC} up`,

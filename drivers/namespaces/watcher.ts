@@ -91,7 +91,9 @@ export class AddressOwnerObserver {
       last.fromMs = Math.min(last.fromMs, fromMs);
       last.toMs = Math.max(last.toMs, toMs);
       last.nodes = [...new Set([...last.nodes, ...nodes])].sort();
-    } else this.#overlaps.push({ address, nodes: [...new Set(nodes)].sort(), fromMs, toMs });
+    } else {
+      this.#overlaps.push({ address, nodes: [...new Set(nodes)].sort(), fromMs, toMs });
+    }
   }
 
   #recordOwnership(address: string, node: string, at: number): void {

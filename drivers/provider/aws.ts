@@ -68,14 +68,19 @@ function checkId(id: string): void {
   if (isInstance(id)) return void ec2('describe-instances', '--instance-ids', id);
   const [target = '', privateAddress] = id.split('/');
   const [found] = describeInterfaces('--network-interface-ids', target);
-  if (privateAddress !== undefined && !found?.PrivateIpAddresses?.some((it) => it.PrivateIpAddress === privateAddress))
+  if (
+    privateAddress !== undefined &&
+    !found?.PrivateIpAddresses?.some((it) => it.PrivateIpAddress === privateAddress)
+  ) {
     throw new NotFoundError(`${target} does not have the private address ${privateAddress}`);
+  }
 }
 
 function findElasticIp(address: string): ElasticIp {
   const answer = JSON.parse(ec2('describe-addresses', '--public-ips', address)) as { Addresses: ElasticIp[] };
-  if (answer.Addresses[0] === undefined)
+  if (answer.Addresses[0] === undefined) {
     throw new NotFoundError(`this account and region have no Elastic IP ${address}`);
+  }
   return answer.Addresses[0];
 }
 
@@ -144,10 +149,11 @@ export const awsRoute: ProviderCommands = {
     return targetId(route, request.id) || (route.NatGatewayId ?? route.GatewayId ?? '');
   },
   checkAddress(request) {
-    if (findRoute(request) === undefined)
+    if (findRoute(request) === undefined) {
       throw new NotFoundError(
         `${request.routeTable} has no route to ${asCidr(request.address)}; create it once by hand`,
       );
+    }
   },
   checkId,
 };

@@ -7,8 +7,9 @@ const OPEN_TO_OTHERS = 0o077;
 export function readEnvironmentFile(path: string): Record<string, string> {
   const stats = statSync(path);
   if (!stats.isFile()) throw new Error(`${path} is not a regular file`);
-  if (stats.uid !== 0 || (stats.mode & OPEN_TO_OTHERS) !== 0)
+  if (stats.uid !== 0 || (stats.mode & OPEN_TO_OTHERS) !== 0) {
     throw new Error(`${path} holds credentials, so root must own it and its mode must be 600`);
+  }
   const variables: Record<string, string> = {};
   for (const [i, line] of readFileSync(path, 'utf8').split('\n').entries()) {
     if (/^\s*(?:#|$)/.test(line)) continue;

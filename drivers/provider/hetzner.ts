@@ -36,8 +36,9 @@ function findFloatingIp(address: string): FloatingIp {
     const listed = listFloatingIps(page);
     const found = listed.find(({ ip }) => ip === address || `${ip}/64` === address);
     if (found !== undefined) return found;
-    if (listed.length !== PAGE_SIZE || listed[0]!.id === firstId)
+    if (listed.length !== PAGE_SIZE || listed[0]!.id === firstId) {
       throw new NotFoundError(`the token's project has no floating IP ${address}`);
+    }
     firstId = listed[0]!.id;
   }
 }

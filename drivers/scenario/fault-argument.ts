@@ -89,16 +89,18 @@ export const FRACTIONAL_PERCENTAGE = /^(\d{1,3}(?:\.\d+)?)%$/;
 export function percentageParser(form = /^(\d{1,3})%$/): ArgumentParser<number> {
   return (text = '', verb) => {
     const percent = form.exec(text)?.[1];
-    if (percent === undefined || Number(percent) > 100)
+    if (percent === undefined || Number(percent) > 100) {
       throw new Error(`${verb} needs a percentage such as 30%, not "${text}"`);
+    }
     return Number(percent);
   };
 }
 
 export const parsePpm: ArgumentParser<number> = (text) => {
   const ppm = Number(anyStringParser('the clock drift in parts per million')(text, ''));
-  if (!Number.isFinite(ppm))
+  if (!Number.isFinite(ppm)) {
     throw new Error(`the clock drift must be a number (parts per million), not "${text ?? ''}"`);
+  }
   return ppm;
 };
 
@@ -107,9 +109,10 @@ export const parseNodeGroups: ArgumentParser<string[][]> = (text) => {
   const read = anyStringParser('the list of groups (such as alpha,beta|gamma)')(text, '')
     .split('|')
     .map((group) => group.split(','));
-  if (read.length < 2 || read.flat().includes(''))
+  if (read.length < 2 || read.flat().includes('')) {
     throw new Error(
       `"${text!}" does not specify two groups of nodes. Write them without spaces, such as alpha,beta|gamma.`,
     );
+  }
   return read;
 };

@@ -79,10 +79,11 @@ export function scenarioAfterConfigChange(scenario: Scenario): Scenario {
  * the scenario has no such file.
  */
 export function getNamedConfig({ cluster, files }: Scenario, name: string): Record<string, unknown> {
-  if (!(name in files))
+  if (!(name in files)) {
     throw new Error(
       `the scenario does not define a file named "${name}". Its files are: ${Object.keys(files).join(', ')}`,
     );
+  }
   return { ...cluster, ...files[name] };
 }
 

@@ -40,8 +40,9 @@ const COMMANDS: Partial<Record<OperatorRequest['ask'], string>> = {
 /** Returns the command line that sends the given request. */
 export function formatOperatorCommand(request: OperatorRequest): string {
   const words = (COMMANDS[request.ask] ?? request.ask.replace('-', ' ')).split(' ');
-  for (const key of ['node', 'package', 'nic', 'state'] as const)
+  for (const key of ['node', 'package', 'nic', 'state'] as const) {
     if (key in request) words.push((request as unknown as Record<typeof key, string>)[key]);
+  }
   for (const key of ['net', 'to', 'owner', 'reason', 'program', 'text'] as const) {
     const value = (request as { [option in typeof key]?: string })[key];
     if (value !== undefined && value !== '') words.push(`--${key}`, value);
@@ -110,10 +111,11 @@ function parse(command: readonly string[], upload: ConfigUploader): OperatorRequ
 
 function clusterRequest(topic: string, verb: string, names: string[], values: Values): OperatorRequest {
   const ask = findRequestName(topic, verb);
-  if (ask === null)
+  if (ask === null) {
     throw new Error(
       `unknown command "${topic} ${verb}". The supported commands are: cluster run, halt; node run, halt, remove, fenced, unfence, lock, unlock; package start, move, halt, enable, disable, lock, unlock, clear`,
     );
+  }
   const [, destination] = names;
   if (ask === 'package-move' && destination !== undefined) {
     if ((values.to ?? destination) !== destination) throw new Error('package move takes one destination');
@@ -124,8 +126,9 @@ function clusterRequest(topic: string, verb: string, names: string[], values: Va
 
 function linkRequest(verb: string | undefined, names: string[], values: Values): OperatorRequest {
   const ask = findRequestName('link', verb ?? '');
-  if (ask === null)
+  if (ask === null) {
     throw new Error(`unknown command "link ${verb ?? ''}". The link commands are: switch, lock, unlock`);
+  }
   return buildRequest(ask, names, values);
 }
 

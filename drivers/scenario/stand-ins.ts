@@ -155,8 +155,9 @@ export function hasStandInRule(path: string): boolean {
 }
 
 function replaceInValue(value: unknown, pattern: string, path: readonly string[], context: Context): unknown {
-  if (Array.isArray(value))
+  if (Array.isArray(value)) {
     return value.map((item, i) => replaceInValue(item, below(pattern, '*'), [...path, String(i)], context));
+  }
   return isRecord(value) ? replaceInMapping(value, pattern, path, context) : value;
 }
 
@@ -171,9 +172,11 @@ function replaceInMapping(parent: Mapping, pattern: string, at: readonly string[
     const path = [...at, key];
     const listedAs = findRule(pattern, key) ? key : '*';
     const decision = (findRule(pattern, listedAs) ?? noStandIn)({ path, value, parent }, context);
-    if (decision === 'keep') result[key] = replaceInValue(value, below(pattern, listedAs), path, context);
-    else if (decision === 'no-stand-in') context.unsupported.add(path.join('.'));
-    else {
+    if (decision === 'keep') {
+      result[key] = replaceInValue(value, below(pattern, listedAs), path, context);
+    } else if (decision === 'no-stand-in') {
+      context.unsupported.add(path.join('.'));
+    } else {
       Object.assign(result, decision.by);
       context.replaced.set(path.join('.'), decision.text);
     }

@@ -3,10 +3,11 @@
 /** Parses `NODE: COMMAND` into the node name and the command's arguments. Throws an Error if the text has another form. */
 export function parseNodeCommand(text: string): [node: string, words: string[]] {
   const match = /^([^\s:]+): *(.+)$/.exec(text);
-  if (!match)
+  if (!match) {
     throw new Error(
       `"${text}" is not a valid command. Use the form NODE: COMMAND, such as "alpha: link switch --net public".`,
     );
+  }
   return [match[1]!, match[2]!.trim().split(/\s+/)];
 }
 

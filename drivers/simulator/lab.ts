@@ -146,8 +146,9 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     const clusters = new Map(Object.keys(scenario.topology.nodes).map((name) => [name, files.forNode(name)]));
     buildNetwork(this.#network, scenario, (name) => clusters.get(name)!);
     connectRouter(this.#network, scenario.topology, (name) => clusters.get(name)!);
-    if (scenarioFaults(scenario).some(({ fault }) => fault === 'replay'))
+    if (scenarioFaults(scenario).some(({ fault }) => fault === 'replay')) {
       for (const bridge of bridges.values()) bridge.record();
+    }
     const later = [...clusters.keys()].map((name) => files.forNode(name, true));
     const all = [...clusters.values(), ...later, ...files.applicable()];
     connectProvider(this.#network, scenario, all);
@@ -302,8 +303,9 @@ export class SimulatorLab implements ScenarioTestEnvironment {
       for (const plan of planned.sessions ?? []) client.load?.keepOpen(plan);
     }
     const { multicast, asking } = this.#scenario!.topology;
-    for (const [node, addresses] of Object.entries(asking))
+    for (const [node, addresses] of Object.entries(asking)) {
       for (const address of addresses) this.#asking.push(new SimulatedClientProber(this.#host(node), address));
+    }
     for (const prober of this.#asking) prober.asker.start();
     if (multicast) clients.get(multicast.from)?.stream(multicast.group);
   }
@@ -343,8 +345,9 @@ export class SimulatorLab implements ScenarioTestEnvironment {
 
   async injectFault(fault: Fault): Promise<void> {
     const key = JSON.stringify(fault);
-    if (this.#healing.has(key))
+    if (this.#healing.has(key)) {
       throw new FaultStateError(`the fault ${fault.fault} is already active. Heal it before injecting it again.`);
+    }
     this.#note('world', `fault ${key}`);
     this.#disturb(faultDurationMs(fault), !isHarmless(fault));
     const parts = faultsOnBondPorts(this.#scenario!.topology, fault) ?? [fault];
@@ -352,7 +355,9 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     if (heals.length > 0) {
       this.#healing.set(key, { fault, heal: () => heals.forEach((heal) => heal()) });
       this.#faultHistory.begin(fault, this.#network.sim.clock.now);
-    } else if (fault.fault === 'loss') this.#trackBurst(fault);
+    } else if (fault.fault === 'loss') {
+      this.#trackBurst(fault);
+    }
     this.onFault?.(fault, 'injected');
   }
 
@@ -381,8 +386,9 @@ export class SimulatorLab implements ScenarioTestEnvironment {
     const request = this.#parseRequest(node, command);
     if (typeof request === 'string') return { code: 2, stdout: '', stderr: `${request}\n` };
     const daemon = this.#daemon(node);
-    if (!daemon.runs)
+    if (!daemon.runs) {
       return { code: 3, stdout: '', stderr: `cannot connect to batond: it is not running on ${node}\n` };
+    }
     let answer: OperatorAnswer | undefined;
     daemon.ask(request, (given) => (answer = given));
     const until = this.now() + OPERATOR_WAITS_MS;
@@ -545,8 +551,9 @@ export class SimulatorLab implements ScenarioTestEnvironment {
   async destroy(): Promise<void> {
     this.#recordings?.close();
     for (const daemon of this.#network.daemons.values()) daemon.kill();
-    for (const map of [this.#network.daemons, this.#network.clients, this.#network.hosts, this.#network.bridges])
+    for (const map of [this.#network.daemons, this.#network.clients, this.#network.hosts, this.#network.bridges]) {
       map.clear();
+    }
   }
 
   #logEvent(node: string, at: Ms, entry: JournalEntry): void {

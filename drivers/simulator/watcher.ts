@@ -128,9 +128,11 @@ export class AddressOwnerWatcher {
     const now = this.#sim.clock.now;
     const under = this.#ownerships.filter((hold) => hold.address === address && hold.toMs === Infinity);
     for (const hold of under) if (!nodes.includes(hold.node)) hold.toMs = now;
-    for (const node of nodes)
-      if (!under.some((hold) => hold.node === node))
+    for (const node of nodes) {
+      if (!under.some((hold) => hold.node === node)) {
         this.#ownerships.push({ address, node, fromMs: now, toMs: Infinity });
+      }
+    }
     const open = this.#open.get(address);
     if (open) {
       this.#open.delete(address);
@@ -146,8 +148,9 @@ export class AddressOwnerWatcher {
  */
 function answers(host: Host, address: string): boolean {
   if (!host.powered || !host.gate.acceptsNewTraffic(address)) return false;
-  for (const nic of host.nics.values())
+  for (const nic of host.nics.values()) {
     if (nic.admin && isOn(host, nic, address) && nic.device.cable?.closed !== true) return true;
+  }
   return false;
 }
 

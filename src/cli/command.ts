@@ -80,8 +80,9 @@ async function fitAdviceToHost(error: Error, args: readonly string[]): Promise<s
     if (advice !== null) return `${error.problem}\n${advice}`;
   }
   if (!(error instanceof ClusterFileError)) return error.message;
-  if (error.file === DEFAULT_PATHS.config.preset && isOnlyTieBreaker())
+  if (error.file === DEFAULT_PATHS.config.preset && isOnlyTieBreaker()) {
     return 'this host is a tie-breaker, which needs no configuration file. Run this command on a node.';
+  }
   const setup = error.file === paths.config ? await adviseOnSetup(paths.config, paths['state-dir']) : null;
   return setup === null
     ? error.message

@@ -49,8 +49,9 @@ export abstract class FileReplicationCommand extends BatonCommand {
     selection: CopySelection,
     options: Omit<CopyRunOptions, 'task'>,
   ): Promise<CopyResults> {
-    if (process.getuid?.() !== 0)
+    if (process.getuid?.() !== 0) {
       throw new CommandFailure('this command must be run as root, because it reads files that belong to other users');
+    }
     const copies: CopyResults['copies'] = [];
     const line = new ProgressLine();
     await this.withDaemon(selection['run-dir'], async (control) => {
@@ -67,8 +68,9 @@ export abstract class FileReplicationCommand extends BatonCommand {
             .finally(() => line.end());
           for (const outcome of outcomes) {
             copies.push({ package: name, path, include, ...outcome });
-            for (const text of copyOutcomeLines(task, outcome, options.does, colorizerFor(process.stdout)))
+            for (const text of copyOutcomeLines(task, outcome, options.does, colorizerFor(process.stdout))) {
               this.log(text);
+            }
           }
         }
       });
@@ -116,8 +118,9 @@ export function selectTasks(
   { path, to }: Pick<CopySelection, 'path' | 'to'>,
 ): CopyTask[] {
   const requireKnown = (what: string, value: string | undefined, known: string[]): void => {
-    if (value !== undefined && !known.includes(value))
+    if (value !== undefined && !known.includes(value)) {
       throw new CommandFailure(unknownNameMessage(what, value, [...new Set(known)]), EXIT.usage);
+    }
   };
   const folder = path?.replace(/\/+$/, '');
   const tasks = all.filter((task) => task.package === name);

@@ -36,8 +36,9 @@ export async function withDrains(
   result: OperatorResult,
   startedAt: number,
 ): Promise<OperatorResult> {
-  if (!PLANNED_MOVE_KINDS.some((kind) => kind === request.ask) || ('dryRun' in request && request.dryRun))
+  if (!PLANNED_MOVE_KINDS.some((kind) => kind === request.ask) || ('dryRun' in request && request.dryRun)) {
     return result;
+  }
   // The move has succeeded even if the daemon stops now.
   const all = (await control.status().catch(() => null))?.status.packages ?? [];
   const withinMs = performance.now() - startedAt;

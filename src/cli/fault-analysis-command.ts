@@ -44,8 +44,9 @@ export abstract class FaultAnalysisCommand extends BatonCommand {
         return situationOfNode(text, path, status);
       });
     } catch (error) {
-      if (error instanceof NoDaemon)
+      if (error instanceof NoDaemon) {
         error.message += `\nTo simulate a configuration file without a running cluster, add: --config ${shellWord(flags.config)}`;
+      }
       throw error;
     }
   }

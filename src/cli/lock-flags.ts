@@ -15,8 +15,9 @@ export const lockFlags = {
 
 export function parseLockFlags(flags: Interfaces.InferredFlags<typeof lockFlags>): LockParameters {
   const forMs = flags.for === undefined ? undefined : parseDuration(flags.for);
-  if (forMs === null || forMs === 0)
+  if (forMs === null || forMs === 0) {
     throw new CommandFailure(`--for: found "${flags.for}"; expected a duration such as 30m or 2h`, EXIT.usage);
+  }
   return {
     owner: flags.owner ?? currentUserName(),
     reason: flags.reason,

@@ -36,8 +36,9 @@ export async function runCommand(args: readonly string[]): Promise<void> {
   } catch (error) {
     const { oclif } = error as { oclif?: unknown };
     // An unexpected error may quote any input. oclif's own errors contain its colors.
-    if (oclif === undefined && error instanceof Error)
+    if (oclif === undefined && error instanceof Error) {
       Object.defineProperty(error, 'message', { value: escapeControlCharacters(error.message) });
+    }
     await handle(error as Error);
   }
 }

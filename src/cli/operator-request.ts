@@ -19,8 +19,9 @@ export function parseNodeAndNicArgs(first: string, second: string | undefined): 
 export async function resolveNamedNic(control: Control, given: NamedNic): Promise<NamedNic> {
   if (!/[./]/.test(given.nic)) return given;
   const { node = given.node, nic } = splitNodeAndNicInStatus(given.nic, (await control.status()).status);
-  if (given.node !== undefined && given.node !== node)
+  if (given.node !== undefined && given.node !== node) {
     throw new CommandFailure(`${given.nic} is not an interface of ${given.node}`, EXIT.usage);
+  }
   return { node, nic };
 }
 
@@ -37,17 +38,19 @@ export async function sendOperatorRequest(
     const { status } = await control.status();
     const known = [status.node, ...status.peers.map((peer) => peer.node)];
     if (!known.includes(node)) throw new CommandFailure(unknownNameMessage('node', node, known), EXIT.usage);
-    if (status.node !== node)
+    if (status.node !== node) {
       throw new CommandFailure(
         `this is node ${status.node}, which can only control its own interfaces. Run the command on ${node}.`,
       );
+    }
   }
   return throwIfRefused(await control.ask(request));
 }
 
 /** Returns the result of a request, or throws `CommandFailure` with the daemon's reason if the request was refused. */
 export function throwIfRefused(answer: OperatorAnswer): OperatorResult {
-  if (!answer.ok)
+  if (!answer.ok) {
     throw new CommandFailure(answer.text, answer.why === 'no-quorum' ? EXIT.noQuorum : EXIT.refused, answer.code);
+  }
   return answer.data === undefined ? { text: answer.text } : { text: answer.text, data: answer.data };
 }

@@ -39,10 +39,11 @@ export async function waitForConfigProbationEnd(
         const end = outcomeFromStatus(status, number);
         if (end !== null) return end;
         if ((status.file?.backAt ?? -Infinity) > status.now) lastProgressAt = lastResponseAt;
-        if (lastResponseAt - lastProgressAt > STALL_TIMEOUT_MINUTES * 60_000)
+        if (lastResponseAt - lastProgressAt > STALL_TIMEOUT_MINUTES * 60_000) {
           throw new CommandFailure(
             `revision ${number} is committed, but has made no progress for ${STALL_TIMEOUT_MINUTES} minutes\nTo see what it is waiting for, run: baton status`,
           );
+        }
         show(waitingText(status, number));
       } catch (error) {
         if (!(error instanceof NoDaemon) || performance.now() - lastResponseAt > RESTART_TIMEOUT_MS) throw error;
@@ -62,15 +63,17 @@ function outcomeFromStatus({ file, alarms }: NodeStatus, number: number): Config
   const problem = alarm('file-not-taken') ?? alarm('file-stays');
   if (problem !== undefined) throw new CommandFailure(problem);
   if (file === undefined || file.number < number) return null;
-  if (file.number > number && file.cause === 'went-back')
+  if (file.number > number && file.cause === 'went-back') {
     throw new CommandFailure(
       `revision ${number} was rolled back: ${file.why}\nThe previous configuration is active again, as revision ${file.number}.`,
     );
+  }
   if (file.number > number) return 'settled';
-  if (file.departs === 'went-back')
+  if (file.departs === 'went-back') {
     throw new CommandFailure(
       `this node rolled back to the previous configuration because it could not reach a coordinator after loading revision ${number}`,
     );
+  }
   return file.departs === undefined && (file.state === 'settled' || file.state === 'unconfirmed') ? file.state : null;
 }
 

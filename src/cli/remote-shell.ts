@@ -70,10 +70,11 @@ export class RemoteShell {
     if (words === null) throw new CommandFailure('the value of --ssh has an unclosed quote, or ends with a backslash');
     const [program, ...options] = words;
     const ssh = (this.#ssh = spawn(program || 'ssh', [...options, this.host, 'sh']));
-    for (const name of ['stdout', 'stderr'] as const)
+    for (const name of ['stdout', 'stderr'] as const) {
       ssh[name].on('data', (bytes: Buffer) => {
         if (this.#output[name].length <= OUTPUT_MAX_BYTES) this.#output[name] += bytes.toString('latin1');
       });
+    }
     ssh.stdin.on('error', () => undefined);
     ssh.on(
       'error',
@@ -93,10 +94,11 @@ export class RemoteShell {
   async #waitForOrphan(pid: string): Promise<void> {
     const hasEnded = `[ ! -e ${shellQuote(`/proc/${pid}/exe`)} ]`;
     const wait = `n=0; until ${hasEnded} || [ $n = ${ORPHAN_WAIT_S} ]; do sleep 1; n=$((n + 1)); done`;
-    if ((await this.#send(`${wait}; ${hasEnded}; ${END}`)) !== 0)
+    if ((await this.#send(`${wait}; ${hasEnded}; ${END}`)) !== 0) {
       throw new CommandFailure(
         `the interrupted step is still running on ${this.host}, so its change may still become active\nTo see the result, run there: baton status`,
       );
+    }
   }
 
   /** Only exit codes count, because sudo's messages differ between its implementations and languages. */
@@ -107,8 +109,9 @@ export class RemoteShell {
     if (code !== 1) throw this.#failure();
     const user = /^(?:ssh:\/\/)?(.+)@/.exec(this.host)?.[1] ?? 'USER';
     const withoutTty = `If sudo requires a tty, run visudo on that host, and add the line: Defaults:${user} !requiretty`;
-    if (!process.stdin.isTTY)
+    if (!process.stdin.isTTY) {
       throw this.#failure('If sudo needs a password, run this command in a terminal.', withoutTty);
+    }
     const password = `printf %s ${shellQuote((this.#passwordLine ??= askForPassword(this.host)))}`;
     // With `-k`, sudo always reads the password, which therefore never reaches the shell. It is tested first, because
     // sudo would wait for another attempt.
@@ -125,11 +128,13 @@ export class RemoteShell {
     this.#ssh?.stdin?.write(`${command}\n`);
     const obstacle = (): string | null => {
       const texts = Object.values(this.#output);
-      if (texts.some(({ length }) => length > OUTPUT_MAX_BYTES))
+      if (texts.some(({ length }) => length > OUTPUT_MAX_BYTES)) {
         throw new CommandFailure(`${host}: the answer is larger than the limit of 2 MiB`);
+      }
       if (texts.every((text) => END_PATTERN.test(text))) return null;
-      if (this.#ssh !== null)
+      if (this.#ssh !== null) {
         return `${host}: ssh did not finish within ${timeoutMs / 1000} s\nCheck that you can log in to that host, then retry.`;
+      }
       throw this.#connectionFailure();
     };
     await waitUntilClear(obstacle, { withinMs: timeoutMs }).catch((error: unknown) => {

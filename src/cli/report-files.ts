@@ -16,8 +16,9 @@ export const HTML_FLAG_DESCRIPTION =
 export async function writeHtmlReports(reports: readonly ScenarioReport[], path: string): Promise<string> {
   const { renderScenarioReport: diagramOfDrill } = await import('../simulation/pages/scenario-page.js');
   const [only] = reports;
-  if (only && reports.length === 1 && !path.endsWith('/') && !(await isDirectory(path)))
+  if (only && reports.length === 1 && !path.endsWith('/') && !(await isDirectory(path))) {
     return writeTextFile(path, diagramOfDrill(only));
+  }
   const { renderScenarioIndex: indexOfDrills } = await import('../simulation/pages/index-page.js');
   await ensureDirectory(path);
   const counts = new Map<string, number>();

@@ -179,8 +179,9 @@ async function lastLines(control: Control, last: number): Promise<JournalLine[]>
  * millisecond.
  */
 function assertValidTimeout(name: string, ms: number | undefined): void {
-  if (ms !== undefined && !(ms >= 1 && ms < 2 ** 31))
+  if (ms !== undefined && !(ms >= 1 && ms < 2 ** 31)) {
     throw Object.assign(new RangeError(`${name} must be between 1 and ${2 ** 31 - 1} milliseconds, but is ${ms}`), {
       code: 'invalid-request',
     });
+  }
 }

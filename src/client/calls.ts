@@ -65,8 +65,9 @@ export class MoveAwareCalls {
     const hold = this.#hold;
     // If the package moved to another node, abort the idempotent calls so that they are retried, because a dead node
     // does not reset its connections. Other calls are left alone, since they may have reached the new node.
-    if (moved.to !== null && moved.to !== moved.from)
+    if (moved.to !== null && moved.to !== moved.from) {
       for (const [attempt, { mayRepeat }] of this.#inFlight) if (mayRepeat) attempt.abort();
+    }
     try {
       await this.#options.after?.(moved);
     } finally {

@@ -81,14 +81,15 @@ function mergeSpreads(points: readonly LinkHistoryPoint[], timedMs: Ms): Latency
     if (roundTripMs === undefined) continue;
     spread[0] = Math.min(spread[0], spreadMs?.[0] ?? roundTripMs);
     spread[4] = Math.max(spread[4], spreadMs?.[4] ?? roundTripMs);
-    if (spreadMs === undefined || spreadMs[1] === spreadMs[3])
+    if (spreadMs === undefined || spreadMs[1] === spreadMs[3]) {
       values.push({ ms: spreadMs?.[2] ?? roundTripMs, weight: spanMs });
-    else
+    } else {
       values.push(
         { ms: spreadMs[1], weight: 0.375 * spanMs },
         { ms: spreadMs[2], weight: 0.25 * spanMs },
         { ms: spreadMs[3], weight: 0.375 * spanMs },
       );
+    }
   }
   let below = 0;
   let quartile = 1;

@@ -103,11 +103,12 @@ export class MoveWatch {
     try {
       const { status } = await control.status();
       const names = status.packages.map(({ name }) => name);
-      if (!names.includes(this.#name))
+      if (!names.includes(this.#name)) {
         throw new Refused(
           `there is no package ${this.#name}; the configured packages are: ${names.join(', ') || 'none'}`,
           'unknown-name',
         );
+      }
       this.#tracker.handleStatus(status, performance.now());
       await Promise.race([
         this.#receiveWarnings(control, onListening),
@@ -134,8 +135,9 @@ export class MoveWatch {
   }
 
   async #watchEvents(control: Control): Promise<void> {
-    for await (const { event } of control.events({ follow: true, last: 0 }))
+    for await (const { event } of control.events({ follow: true, last: 0 })) {
       if (isEventUsedFor(event, 'move-watch')) this.#pollSoon();
+    }
   }
 
   async #pollStatus(control: Control): Promise<never> {

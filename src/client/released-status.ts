@@ -104,18 +104,20 @@ export function upgradeAlarm(
 
 function alarmDetails({ what, text }: Pick<Alarm, 'what' | 'text'>, peers: Names['peers']): object | undefined {
   const after = (start: RegExp): string | undefined => start.exec(text)?.[1];
-  if (what === 'package-down')
+  if (what === 'package-down') {
     return {
       reasons: after(/ is down: (.*?)\.?$/s)
         ?.split('; ')
         .map((it) => parseReason(it, peers)),
     };
+  }
   if (what === 'program-failed') return { error: after(/ on [^:]*: (.*)/s) };
-  if (what === 'unclean')
+  if (what === 'unclean') {
     return {
       error: after(/ on any node: (.*)/s)?.replace(ADVICE, ''),
       isVisible: / is (?:still active|active|stuck)/.test(text),
     };
+  }
   const family = what === 'no-way-out' ? after(/the IPv([46]) default route/) : undefined;
   return family === undefined ? undefined : { family: Number(family) };
 }

@@ -94,10 +94,12 @@ export class MoveTracker {
       : current.node !== this.#node || current.state !== 'running';
     if (isOld && now < this.#lagsUntil) return;
     this.#lagsUntil = -Infinity;
-    if (this.#node !== null && hasLeft(this.#node, current, status))
+    if (this.#node !== null && hasLeft(this.#node, current, status)) {
       this.#leave(this.#node, current.node === this.#node ? null : current.node, null);
-    if (current.state === 'running' && this.#orders.size === 0)
+    }
+    if (current.state === 'running' && this.#orders.size === 0) {
       this.#arrive(current.node, current.reasons?.at(-1)?.cause ?? null);
+    }
   }
 
   /**

@@ -96,8 +96,9 @@ function keysIn(path: string, text: string): Uint8Array[] {
     throw keyError(path, `found ${found}${where}`, expected);
   }
   if (lines.length > 2) throw keyError(path, `found ${lines.length} lines`, expected);
-  if (new Set(lines.map((line) => line.toLowerCase())).size < lines.length)
+  if (new Set(lines.map((line) => line.toLowerCase())).size < lines.length) {
     throw keyError(path, 'both lines are the same key', 'remove one');
+  }
   return lines.map((line) => Uint8Array.from(Buffer.from(line, 'hex')));
 }
 
@@ -146,10 +147,11 @@ function generateKeyWithDifferentHint(key: Uint8Array): Uint8Array {
 /** Removes the older of two keys from the key file. Returns the ID of the remaining key. Throws `KeyError`. */
 export function dropOldKey(path: string): string {
   const keys = readClusterKeys(path);
-  if (keys.length < 2)
+  if (keys.length < 2) {
     throw new KeyError(
       `no key rotation is in progress: ${path} contains only the key ${keyId(keys[0]!)}; to start one, run: baton keygen --rotate`,
     );
+  }
   replace(path, keys.slice(-1));
   return keyId(keys.at(-1)!);
 }
@@ -162,12 +164,14 @@ function create(path: string): number {
     return openSync(path, 'wx', 0o600);
   } catch (error) {
     const code = (error as NodeJS.ErrnoException).code ?? String(error);
-    if (code === 'EEXIST')
+    if (code === 'EEXIST') {
       throw new KeyError(`${path} already exists and was not changed; use that key, or choose another file with --out`);
-    if (code === 'ENOENT')
+    }
+    if (code === 'ENOENT') {
       throw new KeyError(
         `cannot create ${path}: its directory does not exist; run: mkdir -p ${shellWord(dirname(path))}`,
       );
+    }
     throw new KeyError(`cannot create ${path}: ${UNWRITABLE[code] ?? code}; choose another file with --out`);
   }
 }

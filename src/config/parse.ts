@@ -98,8 +98,9 @@ export function parseClusterFile(text: string, file: string): ClusterFile {
     return { text, ...validate(yaml, file) };
   } catch (error) {
     // Misread YAML is the likely cause of the other errors, and their messages could quote a part of a password.
-    if (error instanceof ClusterFileError && yaml.misreadings.length > 0)
+    if (error instanceof ClusterFileError && yaml.misreadings.length > 0) {
       throw new ClusterFileError(file, yaml.misreadings);
+    }
     throw error;
   }
 }

@@ -104,7 +104,9 @@ function* renameOver(path: string, bytes: Buffer, before: Stats | null, options:
       yield ['fchown', file, -1, before.gid];
       yield ['fchmod', file, before.mode & (options.keptBits ?? 0o7777)];
       yield ['fchown', file, before.uid, -1];
-    } else if (options.mode !== undefined) yield ['fchmod', file, options.mode];
+    } else if (options.mode !== undefined) {
+      yield ['fchmod', file, options.mode];
+    }
     if (!options.volatile) yield ['fsync', file];
     yield ['rename', temporary, path];
   } catch (error) {

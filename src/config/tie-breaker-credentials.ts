@@ -63,8 +63,9 @@ export function readCredentials(path: string): TieBreakerCredentials {
     throw isMissing ? failure('the file does not exist', fetch) : failure(readFailureReason(error));
   }
   // The group's bits are not checked, because systemd passes the file to the service with an ACL, which sets them.
-  if ((statSync(path).mode & 0o007) !== 0)
+  if ((statSync(path).mode & 0o007) !== 0) {
     throw failure('other users have access to the file', `run: chmod 0600 ${shellWord(path)}`);
+  }
   const credentials = parseCredentials(text, path);
   if (credentials === null) throw failure('the file is not valid', fetch);
   return credentials;

@@ -55,16 +55,18 @@ export function findTimingViolations(timing: Timing): TimingViolation[] {
   const broken: TimingViolation[] = [];
   const refuse = (key: TimingViolation['key'], text: string): void => void broken.push({ key, text });
 
-  if (pollMs < 5)
+  if (pollMs < 5) {
     refuse(
       'poll',
       `the polling interval (poll) is ${show(pollMs)}; use at least 5ms, because ordinary kernel delays can be almost 5ms`,
     );
-  if (pollMisses < 2)
+  }
+  if (pollMisses < 2) {
     refuse(
       'pollMisses',
       `pollMisses is ${pollMisses}; use at least 2, so that one lost frame does not mark an interface as down`,
     );
+  }
   if (carrierPollMs < 1) refuse('carrierPoll', `carrierPoll is ${show(carrierPollMs)}; use at least 1ms`);
   if (carrierPollMs > pollMs) {
     refuse(

@@ -89,22 +89,25 @@ async function clearEtcd(
   const nodes = nodesOf(record);
   const found = [{ place, nodes, writtenAt: writtenAt?.toISOString() ?? null }];
   if (!force) {
-    if (record === null)
+    if (record === null) {
       throw new ArbiterNotClearedError(
         `${place} was not written by baton; if nothing else needs it, delete it with --force`,
       );
+    }
     const of = `${place} belongs to the cluster with the nodes ${nodes.join(', ')}`;
-    if (writtenAt === null)
+    if (writtenAt === null) {
       throw new ArbiterNotClearedError(
         `${of}. An older version of baton wrote it without a timestamp. If that cluster no longer exists, use --force.`,
       );
+    }
     assertNotWrittenRecently(of, 'the key', writtenAt);
   }
   if (dryRun) return { found, did: 'nothing' };
-  if (requireAnswer(await etcd.remove(token, ANSWERS_WITHIN_MS)) === 'written')
+  if (requireAnswer(await etcd.remove(token, ANSWERS_WITHIN_MS)) === 'written') {
     throw new ArbiterNotClearedError(
       `${place} was written to just now, so a cluster with that name is running; stop batond on all its nodes first`,
     );
+  }
   return { found, did: 'cleared' };
 }
 
@@ -126,10 +129,11 @@ async function clearTieBreaker(
     const nodes = nodesOf(record);
     const found = [{ place, nodes, writtenAt: writtenAt?.toISOString() ?? null }];
     if (!force) {
-      if (writtenAt === null)
+      if (writtenAt === null) {
         throw new ArbiterNotClearedError(
           `${place} holds a record that was written with another cluster key; if no node uses that key any more, delete the record with --force`,
         );
+      }
       assertNotWrittenRecently(
         `${place} serves the cluster with the nodes ${nodes.join(', ')}`,
         'its record',
@@ -139,10 +143,11 @@ async function clearTieBreaker(
     if (dryRun) return { found, did: 'nothing' };
     const removed = await client.remove(contents.version, ANSWERS_WITHIN_MS);
     if (typeof removed === 'object') throw unreachable(removed);
-    if (removed === 'written')
+    if (removed === 'written') {
       throw new ArbiterNotClearedError(
         `${place} was written to just now, so its cluster is running; stop batond on all its nodes first`,
       );
+    }
     return { found, did: 'cleared' };
   } finally {
     client.close();
@@ -156,16 +161,18 @@ function nodesOf(record: ArbiterRecord | null): string[] {
 /** `owner` says which cluster the data belongs to, and `data` names the data. */
 function assertNotWrittenRecently(owner: string, data: string, writtenAt: Date): void {
   const waitMs = writtenAt.getTime() + SLACK * ARBITER_WRITE_INTERVAL_MAX_MS - Date.now();
-  if (waitMs > 0)
+  if (waitMs > 0) {
     throw new ArbiterNotClearedError(
       `${owner}, which may still be running: ${data} was last written at ${writtenAt.toISOString()}, and a running cluster writes it every ${ARBITER_WRITE_INTERVAL_MAX_MS / 60_000} minutes\n` +
         `If all of those nodes were reinstalled, or batond is stopped on all of them, use --force. Otherwise try again in ${Math.ceil(waitMs / 60_000)} min.`,
     );
+  }
 }
 
 function requireAnswer<T>(answer: T | EtcdFailure): T {
-  if (typeof answer === 'object' && answer !== null && 'text' in answer)
+  if (typeof answer === 'object' && answer !== null && 'text' in answer) {
     throw new ArbiterNotClearedError(`the arbiter is unreachable: ${formatEtcdFailure(answer)}`);
+  }
   return answer;
 }
 
@@ -175,11 +182,13 @@ async function clearDisks(
   options: ClearArbiterOptions,
 ): Promise<ClearArbiterResult> {
   const snapshots = paths.map(readArbiterDisk).filter((snapshot) => snapshot !== null);
-  for (const { path, header } of snapshots)
-    if (header.cluster !== cluster.name)
+  for (const { path, header } of snapshots) {
+    if (header.cluster !== cluster.name) {
       throw new ArbiterNotClearedError(
         `${path} was not changed, because it is the arbiter of another cluster ("${header.cluster}")`,
       );
+    }
+  }
   if (!options.force) for (const snapshot of snapshots) await assertNoWriter(snapshot, cluster, options);
   if (!options.dryRun) for (const snapshot of snapshots) wipeArbiterDisk(snapshot);
   const found = snapshots.map(({ path, header }) => ({ place: path, nodes: header.nodes, writtenAt: null }));
@@ -197,9 +206,10 @@ async function assertNoWriter(
   for (const end = performance.now() + forMs; performance.now() < end; await sleep(250)) {
     const now = readArbiterDisk(path);
     const writer = header.nodes.find((_, place) => now?.blocks[place] !== blocks[place]);
-    if (writer !== undefined)
+    if (writer !== undefined) {
       throw new ArbiterNotClearedError(
         `${writer} is writing to ${path}, so its cluster is still running; stop batond on all its nodes first`,
       );
+    }
   }
 }

@@ -50,8 +50,9 @@ export class CompanionSupervisor {
     if (assignment.cluster.digest === this.#assignment?.cluster.digest) return;
     const services = enabledCompanionServices(assignment);
     this.#assignment = services.length > 0 ? assignment : null;
-    for (const service of COMPANION_SERVICES)
+    for (const service of COMPANION_SERVICES) {
       if (!services.includes(service)) this.#report({ duty: service, text: null });
+    }
     if (services.length === 0) this.#alarms.clear('companion');
     if (this.#child === null) this.#start();
     else this.#terminate(this.#child, COMPANION_SHUTDOWN_TIMEOUT_MS);

@@ -44,8 +44,9 @@ export async function startDaemon(args: readonly string[]): Promise<void> {
   const options = parseDaemonArgs(args);
   if (options === null) return;
   // PID 1 of a container must reap orphans, which Node cannot do. drivers/keeper/init.c does so, with batond as its child.
-  if (process.pid === 1)
+  if (process.pid === 1) {
     replaceProcess([keeperExecutablePath(), '--init', process.execPath, ...process.execArgv, ...process.argv.slice(1)]);
+  }
   try {
     // The process exits explicitly, so that a slow reader of its log cannot keep it alive.
     process.exit(await runDaemon(options));

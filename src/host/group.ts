@@ -26,13 +26,15 @@ export async function lookUpGroupId(group: string, timeoutMs = LOOKUP_TIMEOUT_MS
   if (local !== null) return local;
   const problem = (text: string, fix: string): UnixGroupProblem => ({ severity: 'error', text, fix });
   const { code, failure, stdout } = await runTool('getent', ['group', group], { timeoutMs });
-  if (code === 0 || code === NOT_FOUND)
+  if (code === 0 || code === NOT_FOUND) {
     return parseGid(stdout, group) ?? problem(`there is no group ${group} on this host`, `run: groupadd ${group}`);
-  if (code === 'ENOENT')
+  }
+  if (code === 'ENOENT') {
     return problem(
       `${group} is not in /etc/group, and getent, which baton needs for other name services, is not installed`,
       'run: apt-get install libc-bin',
     );
+  }
   const how = code === 'ETIMEDOUT' ? failure : 'failed';
   return problem(`the lookup of group ${group} ${how}`, `to test the name service, run: getent group ${group}`);
 }

@@ -37,9 +37,10 @@ export async function runNotifyCommand(
     user,
   });
   const code = outcome.how === 'exited' ? outcome.code : null;
-  if (code !== 0)
+  if (code !== 0) {
     throw new NotifyCommandError(
       `${command[0]} ${describeAgentOutcome(outcome)}${lastOutputLineAsErrorSuffix(output)}`,
       code,
     );
+  }
 }

@@ -130,12 +130,16 @@ export function watchPrerequisites(
   let isStopped = mine.length === 0;
   const check = async (): Promise<void> => {
     const packages: Record<string, PackagePrerequisites> = {};
-    for (const pkg of mine)
-      for (const need of packagePrerequisites(pkg))
+    for (const pkg of mine) {
+      for (const need of packagePrerequisites(pkg)) {
         if (!isStopped) (packages[pkg.name] ??= {})[describePrerequisite(need)] = await prerequisiteDigest(need);
-    for (const pkg of mine)
-      for (const { address, isPresent } of routeSourcesOf(cluster, node, pkg))
+      }
+    }
+    for (const pkg of mine) {
+      for (const { address, isPresent } of routeSourcesOf(cluster, node, pkg)) {
         (packages[pkg.name] ??= {})[`the source address ${address} of a route`] = isPresent ? PRESENT : null;
+      }
+    }
     if (isStopped) return;
     if (JSON.stringify(packages) !== lastReported) handleInput({ kind: 'equipment-seen', packages });
     lastReported = JSON.stringify(packages);

@@ -52,9 +52,10 @@ export const anotherBatondError = (does: string): StartupError =>
 /** Throws if a later version wrote the record. Ignoring it would lose what that version has stored. */
 export function assertKnownFormat(path: string, record: unknown): void {
   const why = whyFormatIsUnknown(record);
-  if (why !== null)
+  if (why !== null) {
     throw new StartupError(
       `${path} cannot be used: ${why}\nInstall the version that wrote the file, or delete the file.`,
       2,
     );
+  }
 }

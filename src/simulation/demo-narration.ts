@@ -59,12 +59,15 @@ export function describeActions(step: DemoStep): NarrationSentence[] {
 
 function interfaceSentence(entry: Entry, { layout }: DemoStep): string | undefined {
   const { event, node, nic, from, to, cause } = entry;
-  if (event === 'nic-health' && to?.startsWith('down'))
+  if (event === 'nic-health' && to?.startsWith('down')) {
     return `${node} detected that ${nic} is down (${cause === 'carrier' ? 'no carrier' : cause}).`;
-  if (event === 'nic-health' && to === 'up lossy')
+  }
+  if (event === 'nic-health' && to === 'up lossy') {
     return `${node} compared the paths between all interfaces, and found that ${nic} loses frames.`;
-  if (event === 'nic-health' && cause === 'carrier-returned')
+  }
+  if (event === 'nic-health' && cause === 'carrier-returned') {
     return `${node} detected a carrier on ${nic} and began to test the link.`;
+  }
   if (event === 'switch-done') {
     const addresses = (entry.evidence?.['addresses'] ?? []) as string[];
     return `${node} moved its own addresses (${addresses.join(', ')}) from ${from} to ${to}.`;

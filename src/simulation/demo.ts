@@ -54,7 +54,9 @@ export async function runDemo(options: DemoOptions): Promise<ScenarioReport> {
         endStep(line.at, lab.probes().map(withoutStartupDowntime), lab.ownershipIntervals());
         fromMs = line.at;
         options.onHeadline(line);
-      } else if (line.what !== 'outage' && line.what !== 'downtime') lines.push(line);
+      } else if (line.what !== 'outage' && line.what !== 'downtime') {
+        lines.push(line);
+      }
     },
     ...(options.signal ? { signal: options.signal } : {}),
   });

@@ -45,10 +45,12 @@ const plainAddress = (text: string): string => text.split(/[%/ ]/)[0]!;
 function namesInExpectation(expected: Expectation): UsedName[] {
   const used: UsedName[] = [];
   const use = (kind: Kind, name: string, ...path: ConfigKeyPath): void => void used.push({ kind, name, path });
-  for (const field of ['answers', 'dark'] as const)
+  for (const field of ['answers', 'dark'] as const) {
     expected[field]?.forEach((address, i) => use('address', plainAddress(address), field, i));
-  for (const field of ['routesKept', 'peace'] as const)
+  }
+  for (const field of ['routesKept', 'peace'] as const) {
     expected[field]?.forEach((node, i) => use('node', node, field, i));
+  }
   expected.served?.forEach((name, i) => use('package', name, 'served', i));
   for (const field of [
     'alarms',
@@ -61,17 +63,21 @@ function namesInExpectation(expected: Expectation): UsedName[] {
     'waiting',
     'revision',
     'gate',
-  ] as const)
+  ] as const) {
     for (const key in expected[field]) use('node', key.split('.')[0]!, field, key);
-  for (const field of ['alarms', 'noAlarms'] as const)
-    for (const [node, alarms] of Object.entries(expected[field] ?? {}))
+  }
+  for (const field of ['alarms', 'noAlarms'] as const) {
+    for (const [node, alarms] of Object.entries(expected[field] ?? {})) {
       alarms.forEach((alarm, i) => use('alarm', alarm.split(': ')[0]!, field, node, i));
-  for (const field of ['programs', 'draining', 'moveFallback'] as const)
+    }
+  }
+  for (const field of ['programs', 'draining', 'moveFallback'] as const) {
     for (const key in expected[field]) {
       const [node = '', name = ''] = key.split('.');
       use('node', node, field, key);
       use('package', name, field, key);
     }
+  }
   for (const key in expected.events) {
     const [node = '', ...event] = key.split(' ');
     use('node', node, 'events', key);
@@ -103,8 +109,9 @@ export function findUnknownExpectedNames(scenario: Scenario): ConfigFinding[] {
       path: ['steps', i, 'expect', ...it.path],
     })),
   );
-  for (const address in scenario.always.outage)
+  for (const address in scenario.always.outage) {
     used.push({ kind: 'address', name: plainAddress(address), path: ['always', 'outage', address] });
+  }
   const unknown = used
     .filter(({ kind, name }) => !known[kind].includes(name))
     .map(({ kind, name, path }) => ({ path, text: describeUnknownName(kind, name, known[kind]) }));

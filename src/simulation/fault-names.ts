@@ -11,8 +11,9 @@ export function withResolvedFaults(scenario: Scenario, wiring?: InferredWiring):
   const resolve = (text: string): string[] => {
     const fault = tryToParse(text);
     if (fault === null) return [text];
-    if (fault.fault !== 'bgp-off' || wiring === undefined)
+    if (fault.fault !== 'bgp-off' || wiring === undefined) {
       return resolveComponentNames(text, scenario.topology, wiring);
+    }
     const checks = routingDaemonCheckFaults(parsedCluster(scenario.cluster)!, fault.node);
     return [text, ...checks.filter((check) => !lines.some((line) => splitFaultLine(line).includes(check)))];
   };

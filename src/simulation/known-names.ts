@@ -13,8 +13,9 @@ const LISTED_IN: Record<string, string> = {
 
 export function describeUnknownName(kind: string, name: string, known: readonly string[]): string {
   const [short = ''] = name.split('.');
-  if (kind === 'node' && known.includes(short))
+  if (kind === 'node' && known.includes(short)) {
     return `unknown node "${name}"; write "${short}", which is the host name without its domain`;
+  }
   const hint = LISTED_IN[kind];
   return hint && closestMatch(name, known) === null
     ? `unknown ${kind} "${name}"; ${hint}`

@@ -146,10 +146,11 @@ function useConfigurationFile<T>(
 }
 
 function readScenarioYaml(text: string, path: string): ParsedYaml {
-  if (/^(?:cluster: *\S|key:)/m.test(text) && !/^(?:topology|title|steps):/m.test(text))
+  if (/^(?:cluster: *\S|key:)/m.test(text) && !/^(?:topology|title|steps):/m.test(text)) {
     throw new ScenarioError(
       `${path} is a configuration file, not a scenario. To simulate a fault with it, run: baton what-if FAULT --config ${shellWord(path)}`,
     );
+  }
   try {
     return parseYamlDocument(text, { prose: PROSE_KEYS });
   } catch (error) {
@@ -169,8 +170,9 @@ const EXAMPLES: Record<string, string> = {
 
 function findings(issue: z.core.$ZodIssue): ConfigFinding[] {
   const path = issue.path.map((part) => (typeof part === 'symbol' ? String(part) : part));
-  if (issue.code === 'unrecognized_keys')
+  if (issue.code === 'unrecognized_keys') {
     return issue.keys.map((key) => ({ path: [...path, key], text: 'unknown key' }));
+  }
   if (issue.code === 'invalid_type' && issue.input === undefined) {
     const example = EXAMPLES[path.length === 1 || path[0] === 'steps' ? String(path.at(-1)) : ''];
     return [

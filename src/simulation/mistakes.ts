@@ -44,16 +44,20 @@ export function findScenarioMistakes(scenario: Scenario): ScenarioMistake[] {
 function findWrongCables({ switches, trunks, cables = [], nodes, clients }: Scenario['topology']): ScenarioMistake[] {
   const found: ScenarioMistake[] = [];
   const trunkEnds = trunks.map((name) => splitTrunkNameIntoSwitches(name, switches));
-  for (const [i, ends] of trunkEnds.entries())
-    if (!ends.every((end) => switches.includes(end)))
+  for (const [i, ends] of trunkEnds.entries()) {
+    if (!ends.every((end) => switches.includes(end))) {
       found.push({ at: ['topology', 'trunks', i], text: 'expected two of the switches, joined by a dash' });
+    }
+  }
   const plugs = Object.values(nodes).flatMap((nics) => Object.values(nics));
   const others = [...trunkEnds.flat(), ...Object.values(clients).map((client) => client.switch)];
   for (const [i, name] of cables.entries()) {
     const at = ['topology', 'cables', i];
-    if (!switches.includes(name)) found.push({ at, text: unknownNameMessage('switch', name, switches) });
-    else if (plugs.filter((it) => it === name).length !== 2 || others.includes(name))
+    if (!switches.includes(name)) {
+      found.push({ at, text: unknownNameMessage('switch', name, switches) });
+    } else if (plugs.filter((it) => it === name).length !== 2 || others.includes(name)) {
       found.push({ at, text: 'a direct cable must connect two interfaces of nodes, and nothing else' });
+    }
   }
   return found;
 }
@@ -63,8 +67,9 @@ function findBondMistakes({ nodes, lags, trunks }: Scenario['topology']): Scenar
     node: string,
     { kind, ports, primary, minLinks, hash }: (typeof lags)[string][string],
   ): string | null => {
-    if (primary !== undefined && (kind !== 'bond' || !ports.includes(primary)))
+    if (primary !== undefined && (kind !== 'bond' || !ports.includes(primary))) {
       return '"primary" must name a port of an active-backup bond';
+    }
     if (kind !== 'lacp') return (minLinks ?? hash) === undefined ? null : '"minLinks" and "hash" need "kind: lacp"';
     const switches = [...new Set(ports.map((port) => nodes[node]?.[port]))];
     const isPair =
@@ -87,23 +92,27 @@ function findMissingInterfaces(scenario: Scenario): ScenarioMistake[] {
   const { nodes, lags, vlans = {}, untagged = {}, clients, trunks, router } = topology;
   const found: ScenarioMistake[] = [];
   const expectAmong = (name: string, known: string[], ...at: string[]): void => {
-    if (!known.includes(name))
+    if (!known.includes(name)) {
       found.push({ at: ['topology', ...at], text: unknownNameMessage('interface', name, known) });
+    }
   };
-  for (const [node, own] of Object.entries(lags))
-    for (const [name, { ports }] of Object.entries(own))
+  for (const [node, own] of Object.entries(lags)) {
+    for (const [name, { ports }] of Object.entries(own)) {
       for (const port of ports) expectAmong(port, Object.keys(nodes[node] ?? {}), 'lags', node, name);
+    }
+  }
   for (const [node, own] of Object.entries(vlans)) {
     const bundled = Object.values(lags[node] ?? {}).flatMap(({ ports }) => ports);
     const devices = Object.keys({ ...nodes[node], ...lags[node] }).filter((nic) => !bundled.includes(nic));
     for (const [name, { on }] of Object.entries(own)) expectAmong(on, devices, 'vlans', node, name);
   }
-  for (const { name, nets } of clusterFile ? (parsedCluster(cluster)?.nodes ?? []) : [])
+  for (const { name, nets } of clusterFile ? (parsedCluster(cluster)?.nodes ?? []) : []) {
     for (const nic of name in nodes ? nets.flatMap(({ primary, standby }) => [primary, ...standby]) : []) {
       if (interfacesOf(topology, name).includes(nic)) continue;
       const text = `${clusterFile!.path} uses the interface ${nic}, which ${name} lacks. Add it under "nodes", "lags" or "vlans".`;
       found.push({ at: ['topology', 'nodes', name], text });
     }
+  }
   if (found.length > 0) return found;
   const ports = [
     ...Object.entries(nodes).flatMap(([node, nics]) => Object.keys(nics).map((nic) => `${node}.${nic}`)),
@@ -159,8 +168,9 @@ function validateFault(scenario: Scenario, text: string): string[] {
 /** Reports the names in the fault that the scenario does not define. */
 function findUnknownNames(scenario: Scenario, fault: Fault): string[] {
   const { switches, trunks, nodes, clients, fences, router } = scenario.topology;
-  if (['router-off', 'bgp-off', 'stale-route', 'swap-provider-ids'].includes(fault.fault) && router === undefined)
+  if (['router-off', 'bgp-off', 'stale-route', 'swap-provider-ids'].includes(fault.fault) && router === undefined) {
     return ['the topology has no router'];
+  }
   const members = [...Object.keys(nodes), 'arbiter'];
   const named: [what: string, name: string, known: string[]][] = [];
   if ('at' in fault && fault.at) {
@@ -170,16 +180,18 @@ function findUnknownNames(scenario: Scenario, fault: Fault): string[] {
     else named.push(['node', node, Object.keys(nodes)]);
   }
   if ('node' in fault) named.push(['node', fault.node, Object.keys(nodes)]);
-  if ('package' in fault && fault.package !== undefined)
+  if ('package' in fault && fault.package !== undefined) {
     named.push(['package', fault.package, knownPackages(scenario)]);
+  }
   if ('switch' in fault) named.push(['switch', fault.switch, switches]);
   // A one-way fault names a trunk in its direction of travel, so accept both orders.
-  if ('trunk' in fault && fault.trunk !== undefined)
+  if ('trunk' in fault && fault.trunk !== undefined) {
     named.push([
       'trunk',
       fault.trunk,
       [...trunks, ...trunks.map((one) => splitTrunkNameIntoSwitches(one, switches).reverse().join('-'))],
     ]);
+  }
   if ('client' in fault) named.push(['client', fault.client, Object.keys(clients)]);
   if ('host' in fault) named.push(['host', fault.host, [...Object.keys(clients), ...(router ? ['router'] : [])]]);
   if ('device' in fault) named.push(['fence device', fault.device, Object.keys(fences)]);

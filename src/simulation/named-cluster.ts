@@ -50,10 +50,11 @@ function withOwnTopology(model: SimulationModel, input: WhatIfSituation, own: To
   const assumed = model.assumed.filter((line) => !input.wiring.assumed.includes(line));
   if (arbiter === undefined) return { ...model, topology, assumed };
   const address = own.clients[own.arbiter ?? '']?.addresses[0]?.split('/')[0];
-  if (address === undefined)
+  if (address === undefined) {
     throw new ScenarioError(
       `${path} has an arbiter, so topology.arbiter must name the client that acts as the arbiter`,
     );
+  }
   return { ...model, topology, assumed, cluster: { ...model.cluster, quorum: quorumAt(input.file, address) } };
 }
 
@@ -97,8 +98,9 @@ function withoutProbesOfNodes(topology: Topology, cluster: Cluster): Topology {
 /** Storage makes a package exclusive by default. That must still hold when a stand-in has replaced the storage. */
 function withExplicitExclusive(file: Scenario['cluster'], cluster: Cluster): Scenario['cluster'] {
   const packages = { ...(file['packages'] as Record<string, object> | undefined) };
-  for (const { name, exclusive = false } of packagesWithPrograms(cluster))
+  for (const { name, exclusive = false } of packagesWithPrograms(cluster)) {
     packages[name] = { ...packages[name], exclusive };
+  }
   return { ...file, packages };
 }
 

@@ -116,7 +116,8 @@ async function recheckConditions(
 ): Promise<string[] | 'undecided'> {
   const { lab } = context;
   const wrong: string[] = [];
-  for (const condition of pending.alreadyMet)
+  for (const condition of pending.alreadyMet) {
     wrong.push(...(await checkExpectation(context, condition, pending, true)));
+  }
   return wrong.length === 0 || lab.now() >= deadline + CONFIRMATION_GRACE_MS[lab.name] ? wrong : 'undecided';
 }

@@ -169,8 +169,9 @@ class ScenarioRun {
   async prepare(): Promise<void> {
     if (this.#options.record !== undefined) this.#lab.record(this.#options.record);
     await this.#lab.build(this.#scenario);
-    for (const node of Object.keys(this.#scenario.topology.nodes))
+    for (const node of Object.keys(this.#scenario.topology.nodes)) {
       this.#context.initialRoutes[node] = (await this.#lab.kernelState(node)).routes;
+    }
     this.#startInvariantChecks();
     const before = this.#scenario.before.flatMap((text) => this.#faultsOf(text));
     for (const fault of before) await this.#lab.injectFault(fault);
@@ -231,10 +232,11 @@ class ScenarioRun {
         const isLast = steps.every((later) => later.at === next.at || isOnlyNote(later));
         await this.#runStep(next, isLast);
         late += this.#lab.now() - now;
-      } else if (now >= until && this.#pending.length === 0) break;
-      else if (!next && this.#pending.length === 0 && this.#options.isOver)
+      } else if (now >= until && this.#pending.length === 0) {
+        break;
+      } else if (!next && this.#pending.length === 0 && this.#options.isOver) {
         return this.#runUntilOver(until, this.#options.isOver);
-      else {
+      } else {
         const wait = (this.#pending.length > 0 ? CHECK_INTERVAL_MS : WAIT_MAX_MS)[this.#lab.name];
         const ahead = [until, mildFrom].filter((at) => at > now);
         await this.#lab.runUntil(Math.min(nextAt, now + wait, ...ahead));
@@ -254,18 +256,22 @@ class ScenarioRun {
   }
 
   async conclude(): Promise<void> {
-    for (const pending of this.#pending)
+    for (const pending of this.#pending) {
       this.#fail(pending, ['the scenario ended before this expectation was checked'], 'unchecked');
+    }
     this.#scene?.invariants.ended();
-    for (const text of checkAlwaysConditions(this.#lab, this.#scenario))
+    for (const text of checkAlwaysConditions(this.#lab, this.#scenario)) {
       this.failures.push({ code: 'expectation', text });
+    }
     this.failures.push(...(await checkInvariantsAfterRun(this.#lab, this.#scenario)));
     this.#reportNewEvents();
     this.#endedAt = this.#lab.now();
     this.#downtime = this.#measureDowntime(this.#endedAt);
-    for (const { package: name, periods } of this.#downtime)
-      for (const period of periods)
+    for (const { package: name, periods } of this.#downtime) {
+      for (const period of periods) {
         this.#line({ at: period.toMs, what: 'downtime', text: describeDowntimePeriod(name, period) });
+      }
+    }
     for (const probe of this.#probes()) {
       const { client, address, answered, gaps } = probe;
       const lostAtStartup = this.#startupPings.lostBy(probe);
@@ -280,8 +286,9 @@ class ScenarioRun {
       const overlaps = this.#lab.overlaps();
       const totalMs = overlaps.reduce((sum, overlap) => sum + overlap.toMs - overlap.fromMs, 0);
       this.#twoHolders = { totalMs, overlaps };
-      for (const overlap of overlaps)
+      for (const overlap of overlaps) {
         this.#line({ at: overlap.toMs, what: 'unmet', text: `S1: ${describeSplitBrain(overlap)}` });
+      }
     }
     this.#acts = this.#acts.map((act, i) => ({
       ...act,
@@ -392,12 +399,13 @@ class ScenarioRun {
     const [node, words] = parseNodeCommand(command);
     this.#line({ at: this.#lab.now(), what: 'do', text: command });
     const result = await this.#lab.runCommand(node, words);
-    if (result.code !== exit)
+    if (result.code !== exit) {
       this.failures.push({
         code: 'command',
         subject: command,
         text: `${command}: the exit code was ${result.code}, expected ${exit}: ${(result.stderr || result.stdout).trim()}`,
       });
+    }
   }
 
   /** `nextAt` is the scheduled time of the step that is about to run. */
@@ -405,9 +413,11 @@ class ScenarioRun {
     const still: PendingExpectation[] = [];
     for (const pending of this.#pending) {
       const wrong = await judgeExpectation(this.#context, pending, nextAt);
-      if (wrong === 'undecided') still.push(pending);
-      else if (wrong.length > 0) this.#fail(pending, wrong);
-      else {
+      if (wrong === 'undecided') {
+        still.push(pending);
+      } else if (wrong.length > 0) {
+        this.#fail(pending, wrong);
+      } else {
         const at = this.#lab.now();
         this.#judged.push({ from: pending.from, at, label: pending.label, wrong });
         this.#line({
@@ -444,9 +454,11 @@ class ScenarioRun {
     this.failures.push({ code, text });
     this.#judged.push({ from: pending.from, at, label: pending.label, wrong });
     this.#line({ at, what: 'unmet', text: `${describeJudgedStep(pending)}: ${wrong.join('; ')}` });
-    if (code === 'expectation')
-      for (const problem of pending.unconverged ?? [])
+    if (code === 'expectation') {
+      for (const problem of pending.unconverged ?? []) {
         this.#options.onViolated?.({ invariant: problem.name, at, text: problem.text });
+      }
+    }
   }
 
   /**

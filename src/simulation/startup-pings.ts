@@ -28,8 +28,9 @@ export class StartupPingLossTracker {
     if (this.#lab.name !== 'kernel') return;
     for (const probe of this.#lab.probes()) {
       const isFirst = probe.answered > 0 && !this.#sampled.has(keyOf(probe));
-      if (isFirst && withoutStartupDowntime(probe).gaps.length === 0)
+      if (isFirst && withoutStartupDowntime(probe).gaps.length === 0) {
         this.#sampled.set(keyOf(probe), probe.sent - probe.answered);
+      }
     }
   }
 

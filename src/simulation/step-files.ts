@@ -14,7 +14,7 @@ export interface StepFiles {
 
 export function findStepFiles(scenario: Scenario): StepFiles {
   const found: StepFiles = { files: [], mistakes: [] };
-  for (const [i, step] of scenario.steps.entries())
+  for (const [i, step] of scenario.steps.entries()) {
     for (const key of ['do', 'ask'] as const) {
       const command = step[key];
       if (command === undefined) continue;
@@ -26,16 +26,18 @@ export function findStepFiles(scenario: Scenario): StepFiles {
         found.mistakes.push({ path: at, text: (error as Error).message });
       }
     }
+  }
   return found;
 }
 
 /** Throws an Error if the lab cannot keep the command from running something from a file. */
 function fileToLoad({ files, clusterFile }: Scenario, command: string): string | undefined {
   const [, words] = parseNodeCommand(command);
-  if (namesOtherFile(words))
+  if (namesOtherFile(words)) {
     throw new Error(
       'a step can name a configuration file only as in "plan FILE" or "apply FILE", so that nothing from the file runs on this host',
     );
+  }
   const name = words[appliedFileIndex(words) ?? -1];
   if (name === undefined || Object.hasOwn(files, name)) return undefined;
   if (clusterFile !== undefined) return name;

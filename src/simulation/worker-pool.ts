@@ -49,13 +49,15 @@ function runJob<Task extends object, Answer>({
     job.on('error', failed);
     job.on('exit', (code) => {
       signal?.removeEventListener('abort', stop);
-      if (code === 0 || signal?.aborted) done();
-      else
+      if (code === 0 || signal?.aborted) {
+        done();
+      } else {
         failed(
           new Error(
             `a worker process (${name}) exited unexpectedly with ${code === null ? 'a signal' : `code ${code}`}`,
           ),
         );
+      }
     });
   });
 }

@@ -62,13 +62,16 @@ export function collectPackageHistories(runs: readonly DaemonRun[], now: Ms): Ma
       histories.set(line.package, marks);
       mentioned.add(marks);
     }
-    for (const marks of mentioned)
-      if (run.to < now && !isPackageRemoval(marks.at(-1)))
+    for (const marks of mentioned) {
+      if (run.to < now && !isPackageRemoval(marks.at(-1))) {
         marks.push({ at: run.to, phase: 'unknown', cause: 'no-daemon' });
+      }
+    }
   }
   // A backdated entry overrides the entries that were written after the time it refers to.
-  for (const marks of histories.values())
+  for (const marks of histories.values()) {
     for (let i = marks.length - 2; i >= 0; i--) marks[i]!.at = Math.min(marks[i]!.at, marks[i + 1]!.at);
+  }
   return histories;
 }
 

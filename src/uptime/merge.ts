@@ -43,9 +43,11 @@ export function mergeViews(views: readonly NodeView[]): MergedInterval[] {
     );
     const { kind } = sources[0]!;
     const last = merged.at(-1);
-    if (last?.kind === kind && (kind === 'out' || last.sources[0] === sources[0]))
+    if (last?.kind === kind && (kind === 'out' || last.sources[0] === sources[0])) {
       Object.assign(last, { to, sources: [...new Set([...last.sources, ...sources])] });
-    else merged.push({ kind, from, to, sources });
+    } else {
+      merged.push({ kind, from, to, sources });
+    }
     from = to;
   }
   return merged;

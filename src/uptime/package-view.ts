@@ -73,8 +73,9 @@ export function confirmedRunner(node: Node, name: string): ServingNode | null {
   for (const place of [placement, placement?.giver]) {
     if (place?.node == null) continue;
     const job = packageStateOnNode(node, place.node, name);
-    if (job?.state === 'running' && isSameEpoch(job.epoch, place.epoch))
+    if (job?.state === 'running' && isSameEpoch(job.epoch, place.epoch)) {
       return { node: place.node, epoch: place.epoch };
+    }
   }
   return null;
 }

@@ -80,8 +80,9 @@ export async function measureWakeUp(which: WakeUpCase): Promise<WakeUp> {
       server = await startPostgres(lab, folder);
       return cutPower(lab, which);
     };
-    if (which.program === 'keepalived')
+    if (which.program === 'keepalived') {
       return await withKeepalived(lab, NODES, advertIntervalSeconds(1000), Object.values(VIRTUAL_IPS), measure);
+    }
     await Promise.all(NODES.map((node) => lab.startDaemon(node)));
     return await measure();
   } finally {

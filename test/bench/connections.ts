@@ -59,11 +59,12 @@ export const connectionsBench: Bench = {
     const wakeUps: WakeUp[] = [];
     const unavailable = parts.includes('wake-up') ? whyWakeUpUnavailable() : null;
     if (parts.includes('wake-up') && unavailable === null) {
-      for (const each of CASES)
+      for (const each of CASES) {
         for (let run = 0; run < runs; run++) {
           wakeUps.push(await measureWakeUp({ ...each, program: 'baton' }));
           log(`${caseText(wakeUps.at(-1)!)}: ${wakeUps.at(-1)!.readersMs.length} readers noticed`);
         }
+      }
       // These runs mostly wait, so they share the time.
       const keepalivedRuns = CASES.map((each) => measureWakeUp({ ...each, program: 'keepalived' }));
       // Every run must have removed its lab before an error ends the benchmark.

@@ -68,12 +68,13 @@ export const crashBench: Bench = {
     const refusal = missingProgramHint('haproxy', 'haproxy') ?? whyKeepalivedUnavailable();
     if (refusal !== null) throw new UsageError(refusal);
     const outagesMs: Partial<Record<Setup, number[]>> = {};
-    for (const setup of parseChoiceOption('only', options.only, SETUPS))
+    for (const setup of parseChoiceOption('only', options.only, SETUPS)) {
       for (let run = 0; run < runs; run++) {
         const ms = await withWebSite((site) => measureOutage(site, setup, (PHASES_MS * (run + Math.random())) / runs));
         (outagesMs[setup] ??= []).push(ms);
         log(`${setup}: ${ms.toFixed(0)} ms`);
       }
+    }
     const rows = Object.entries(outagesMs).map(([setup, values]) => [
       isBaton(setup) ? setup : `keepalived with ${setup}`,
       formatSpread(values, 0),

@@ -60,7 +60,7 @@ export const dnsBench: Bench = {
     const folder = buildBatonPackage();
     const pairs: DnsFigures[] = [];
     try {
-      for (const server of servers)
+      for (const server of servers) {
         for (const program of programs) {
           log(`setting up ${server} with ${program}`);
           const pair = new DnsPair(server, program, folder);
@@ -72,6 +72,7 @@ export const dnsBench: Bench = {
             await pair.destroy();
           }
         }
+      }
     } finally {
       removeDirectory(folder);
     }

@@ -8,9 +8,11 @@ const { once } = require('node:events');
 const { readFileSync } = require('node:fs');
 const { Worker, parentPort } = require('node:worker_threads');
 
-if (parentPort) parentPort.postMessage('up');
-else if (process.send) process.send('up', () => process.exit());
-else {
+if (parentPort) {
+  parentPort.postMessage('up');
+} else if (process.send) {
+  process.send('up', () => process.exit());
+} else {
   const reader = process.argv.includes('reader') && once(fork(process.argv[1]), 'exit');
   const threads = ['engine', 'hands'].map((name) => once(new Worker(process.argv[1], { name }), 'message'));
   void Promise.all([reader, ...threads]).then(() => {

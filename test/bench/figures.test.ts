@@ -79,8 +79,9 @@ test('the result table shows each measurement next to its budget', () => {
 });
 
 test('the benchmark networks are valid scenarios, and their fault descriptions parse', () => {
-  for (const cards of ['plain', 'physical'] as const)
+  for (const cards of ['plain', 'physical'] as const) {
     expect(switchNetwork(cards, 'fast').topology).toMatchObject({ cards, trunks: ['left-right'] });
+  }
   const { topology, cluster } = idleNetwork(1000, 4, 1, 'default');
   expect(Object.keys(topology.nodes['alpha']!)).toHaveLength(1000);
   expect(Object.keys(cluster['nets'] as object)).toHaveLength(250);

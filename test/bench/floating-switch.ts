@@ -102,8 +102,9 @@ const CASES: Record<(typeof GROUPS)[number], CarrierCase[]> = {
 
 /** The loops run in alpha's namespace, so that the lab ends them when it is destroyed. */
 function startBusyLoops(lab: NamespacesLab): void {
-  for (let i = 0; i < BUSY_LOOPS; i++)
+  for (let i = 0; i < BUSY_LOOPS; i++) {
     spawn('ip', ['netns', 'exec', lab.namespaceOf('alpha'), 'sh', '-c', 'while :; do :; done'], { stdio: 'ignore' });
+  }
 }
 
 /** Cuts the primary interface of alpha, waits for the failover and returns the client's longest gaps. */
@@ -124,8 +125,9 @@ async function cutPrimary(
   await lab.injectFault({ fault: 'cut', at: { node: 'alpha', nic: 'eth0' } });
   await waitUntil('the failover', () => hasFailedOver(cutAt), closelyFor(WITHIN_MS));
   await sleep(OBSERVE_MS);
-  if (lab.probes().some((probe) => probe.gaps.some((gap) => gap.toMs > lab.now() - OBSERVE_MS / 4)))
+  if (lab.probes().some((probe) => probe.gaps.some((gap) => gap.toMs > lab.now() - OBSERVE_MS / 4))) {
     throw new Error('the client still loses packets after the failover');
+  }
   return { ipv4Ms: outageSince(lab, cutAt, FLOATING[0]), ipv6Ms: outageSince(lab, cutAt, FLOATING[1]) };
 }
 
@@ -162,8 +164,9 @@ async function measureOnce(bench: CarrierCase): Promise<Outages> {
   const lab = await startBenchLab(network, false);
   const measureNodeFailover = (): Promise<Outages> => cutPrimary(lab, bench, () => isOwner(lab, 'beta'));
   try {
-    if (advertisementS !== undefined)
+    if (advertisementS !== undefined) {
       return await withKeepalived(lab, NODES, advertisementS, FLOATING, measureNodeFailover, () => keepalived);
+    }
     await startDaemons(lab, bench);
     return await (singleInterface ? measureNodeFailover() : measureInterfaceFailover(lab, bench));
   } finally {
@@ -184,8 +187,8 @@ export const floatingSwitchBench: Bench = {
       .flatMap((group) => CASES[group])
       .map((bench) => ({ ...bench, outagesMs: [] as number[], ipv6OutagesMs: [] as number[] }));
     const missed: string[] = [];
-    for (let run = 1; run <= runs; run++)
-      for (const bench of cases)
+    for (let run = 1; run <= runs; run++) {
+      for (const bench of cases) {
         try {
           const { ipv4Ms, ipv6Ms } = await measureOnce(bench);
           bench.outagesMs.push(ipv4Ms);
@@ -195,6 +198,8 @@ export const floatingSwitchBench: Bench = {
           missed.push(`${bench.name}, run ${run}: ${error instanceof Error ? error.message : String(error)}`);
           say(missed.at(-1)!);
         }
+      }
+    }
 
     const rows = cases.map(({ name, outagesMs, ipv6OutagesMs }) => [
       name,

@@ -201,12 +201,13 @@ function measureCommands(lab: NamespacesLab, runs: number): Costs['commandMs'] {
 /** Measures baton and the baseline program alternately, because the speed of a shared machine varies. */
 async function measureStarts(lab: NamespacesLab, runs: number): Promise<Pick<Costs, 'startMs' | 'emptyMs'>> {
   const [startMs, emptyMs]: [Costs['startMs'], Costs['emptyMs']] = [{}, {}];
-  for (let run = 0; run < runs; run++)
+  for (let run = 0; run < runs; run++) {
     for (const isFirst of [false, true]) {
       const name = isFirst ? 'a first start' : RESTART;
       (startMs[name] ??= []).push(await measureStart(lab, isFirst));
       (emptyMs[name] ??= []).push(measureEmptyStart(isFirst));
     }
+  }
   return { startMs, emptyMs };
 }
 

@@ -135,8 +135,9 @@ function startBackgroundLoad(part: Part, network: Network, folder: string): Back
       return new BackgroundLoad(async (round) => {
         const ns = `bt-gatebench-${process.pid}-churn${round}`;
         await run('ip', ['netns', 'add', ns]);
-        for (let i = 0; i < 4; i++)
+        for (let i = 0; i < 4; i++) {
           await run('ip', ['-n', ns, 'link', 'add', `v${i}`, 'type', 'veth', 'peer', 'name', `w${i}`]);
+        }
         await run('ip', ['netns', 'del', ns]);
       });
     case 'firewall': {

@@ -64,8 +64,9 @@ async function measure({ what, address, floating }: (typeof CASES)[number]): Pro
       await once(sender, 'message');
     }
     const turns: [bare: number, gated: number, counting: number][] = [];
-    while (turns.length < TURNS)
+    while (turns.length < TURNS) {
       turns.push([await timeTurn(senders[0]!), await timeTurn(senders[1]!), await timeTurn(senders[2]!)]);
+    }
     return {
       what,
       withoutGateNs: median(turns.map(([bare]) => bare)),

@@ -66,13 +66,15 @@ class Contender {
   async start(): Promise<void> {
     const site = this.#site;
     await site.setUp();
-    if (this.program === 'baton') await site.startBaton();
-    else
+    if (this.program === 'baton') {
+      await site.startBaton();
+    } else {
       for (const { host } of site.servers) {
         await host.run(`sed -i 's/{ icmp,/{ 112, icmp,/' /etc/nftables.conf; systemctl reload nftables`);
         await host.write('/etc/keepalived/keepalived.conf', KEEPALIVED_FILE);
         await host.run('apt install --no-install-recommends keepalived; systemctl start keepalived');
       }
+    }
     await site.untilAdvertisedTo(site.pc);
     const pings = INTERNET.flatMap((address) => ['ping', address]);
     this.#prober = await NetworkProbeProcess.start(await compileProber(), site.pc.name, 'pc', pings);
@@ -96,8 +98,9 @@ class Contender {
     const until = monotonicMs() + GIVE_UP_MS;
     while (monotonicMs() < until) {
       await sleep(200);
-      if (this.#isOnline() && (this.#site.active ?? active) !== active)
+      if (this.#isOnline() && (this.#site.active ?? active) !== active) {
         return Math.max(GAP_MIN_MS, this.#longestGapMs(from));
+      }
     }
     return Infinity;
   }
@@ -151,7 +154,7 @@ export const gatewayBench: Bench = {
     try {
       for (const contender of contenders) await contender.start();
       // The faults take turns, because baton holds an interface down for longer if it fails repeatedly.
-      for (let run = 0; run < runs; run++)
+      for (let run = 0; run < runs; run++) {
         for (const row of outages) {
           await Promise.all(contenders.map((contender) => contender.recover()));
           for (const contender of contenders) row[contender.program].push(await contender.measure(row.fault));
@@ -159,6 +162,7 @@ export const gatewayBench: Bench = {
             `${row.fault}: ${PROGRAMS.map((program) => `${program} ${row[program][run]!.toFixed(0)} ms`).join(', ')}`,
           );
         }
+      }
     } finally {
       for (const contender of contenders) await contender.destroy();
     }

@@ -106,8 +106,9 @@ export class Keepalived {
 
   async end(signal: NodeJS.Signals): Promise<void> {
     if (this.#child === null) return;
-    if (signal === 'SIGTERM') process.kill(Number(readFileSync(join(this.#place.folder, 'pid'), 'utf8')), signal);
-    else {
+    if (signal === 'SIGTERM') {
+      process.kill(Number(readFileSync(join(this.#place.folder, 'pid'), 'utf8')), signal);
+    } else {
       // The worker would shut down gracefully when its parent dies, so it is suspended first.
       this.signal('SIGSTOP');
       this.signal(signal);

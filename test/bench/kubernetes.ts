@@ -81,11 +81,12 @@ export const kubernetesBench: Bench = {
     const refusal = programs.includes('keepalived') ? whyKeepalivedUnavailable() : null;
     if (refusal !== null) throw new UsageError(refusal);
     const runs: { program: Program; blindMs: number[] }[] = [];
-    for (let run = parseCountOption('runs', options.runs, 3); run > 0; run--)
+    for (let run = parseCountOption('runs', options.runs, 3); run > 0; run--) {
       for (const program of programs) {
         runs.push({ program, blindMs: await measure(program) });
         log(`${program}: ${runs.at(-1)!.blindMs.map(Math.round).join(', ')} ms`);
       }
+    }
     const rows = programs.map((program) => {
       const own = runs.filter((it) => it.program === program);
       return [

@@ -92,13 +92,16 @@ async function watch(
     const node = names[turn % names.length]!;
     const status = await lab.status(node);
     if (status === null) findings.add(`${node} did not answer`);
-    for (const { state, kind } of status?.nets[0]?.quality?.faults ?? [])
+    for (const { state, kind } of status?.nets[0]?.quality?.faults ?? []) {
       findings.add(`${node} showed a ${state} ${kind}`);
+    }
     if ((turn * LOOK_EVERY_MS) % PROGRESS_EVERY_MS === 0) log(`${Math.round(lab.now() / 1000)} of ${overMs / 1000} s`);
   }
-  for (const { at, node, event, cause, to = '' } of lab.journal())
-    if (at > 0 && (event === 'alarm-raised' || /^(down|lost)/.test(to)))
+  for (const { at, node, event, cause, to = '' } of lab.journal()) {
+    if (at > 0 && (event === 'alarm-raised' || /^(down|lost)/.test(to))) {
       findings.add(`${node}: ${event} ${to} (${cause})`);
+    }
+  }
   return [...findings];
 }
 

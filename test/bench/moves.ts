@@ -49,11 +49,12 @@ export const movesBench: Bench = {
     if (refusal !== null) throw new UsageError(refusal);
     const moves: PlannedMoveFigures[] = [];
     const reboots: RebootFigures[] = [];
-    for (const part of parts)
+    for (const part of parts) {
       for (const program of programs) {
         if (part !== 'reboot') moves.push(await measurePlannedMoves(program, ADDRESSES[part], count, say));
         else for (const service of services) reboots.push(await measureRollingReboot(program, service, say));
       }
+    }
     return {
       figures: { moves, reboots },
       text: [...showMoves(moves), ...showReboots(reboots)],

@@ -25,20 +25,22 @@ export const nfsBench: Bench = {
     const runs = parseCountOption('runs', options.runs, 3);
     const figures: Record<string, Record<string, number>[]> = {};
     const missed: string[] = [];
-    for (const program of parseChoiceOption('programs', options.programs, ['baton', 'pacemaker'] as const))
+    for (const program of parseChoiceOption('programs', options.programs, ['baton', 'pacemaker'] as const)) {
       await withRecipeLab(NFS_LAB, async (lab) => {
         const site = await NfsSite.start(lab, MANAGERS[program], readDoc('docs/samples/nfs.yaml'));
-        for (const event of EVENTS)
+        for (const event of EVENTS) {
           for (let run = 0; run < runs; run++) {
             const pauses = await site.cause(event);
             (figures[`${program}, ${event}`] ??= []).push(pauses);
             log(`${program}, ${event}: ${formatPauses(pauses)}`);
           }
+        }
         await site.clients.verify();
         missed.push(
           ...site.clients.faults.map(({ worker, kind, detail }) => `${program}: ${worker} ${kind} ${detail}`),
         );
       });
+    }
     const rows = Object.entries(figures).map(([name, all]) => [
       name,
       ...Object.values(COLUMNS).map((workers) =>

@@ -54,13 +54,14 @@ export class OutageSite {
   async start(): Promise<void> {
     const { lab } = this;
     if (this.program === 'static') await this.ip('alpha', `address add ${VIRTUAL_IP}/32 dev eth0`);
-    if (this.program === 'keepalived')
+    if (this.program === 'keepalived') {
       for (const [rank, node] of NODES.entries()) {
         const tracking = node === 'beta' ? this.#options.standbyTracking : undefined;
         const place = { node, namespace: lab.namespaceOf(node), folder: lab.pathOf(node, ''), rank, tracking };
         this.#keepalived.set(node, new Keepalived(place, DEFAULT_ADVERT_INTERVAL_S, [VIRTUAL_IP]));
         this.#keepalived.get(node)!.start();
       }
+    }
     if (this.program === 'baton') {
       if (this.#options.quorum === 'tie-breaker') await this.tieBreaker!.join().then(() => this.tieBreaker!.start());
       await Promise.all(NODES.map((node) => lab.startDaemon(node)));
@@ -71,13 +72,14 @@ export class OutageSite {
   /** Waits until alpha serves and, with baton, until all machines vote. */
   async settle(): Promise<void> {
     const { lab } = this;
-    if (this.program === 'baton')
+    if (this.program === 'baton') {
       await waitUntil(
         'a healthy cluster',
         async () => {
           await sleep(500);
-          if (lab.currentOwner(VIRTUAL_IP) === 'beta')
+          if (lab.currentOwner(VIRTUAL_IP) === 'beta') {
             await lab.runCommand('alpha', ['package', 'move', 'web', '--to', 'alpha']);
+          }
           const [alpha, beta] = await Promise.all(NODES.map(async (node) => (await lab.status(node))?.membership));
           const hasVoters = this.#options.quorum === 'none' || alpha?.voters.length === 3;
           return (
@@ -86,6 +88,7 @@ export class OutageSite {
         },
         closelyFor(HEALTHY_WITHIN_MS),
       );
+    }
     await waitUntilAddressesStable(lab, [VIRTUAL_IP]);
   }
 

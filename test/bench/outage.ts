@@ -199,10 +199,11 @@ export async function measureSwitch(
       await runInterfaceFailover(baton, bench, figures).catch((error: unknown) =>
         recordFailure(figures, run, 'baton', error),
       );
-      if (least)
+      if (least) {
         await runBaseline(least, minimal, bench, figures).catch((error: unknown) =>
           recordFailure(figures, run, 'minimal', error),
         );
+      }
       const last = figures.outagesMs.at(-1)?.toFixed(1) ?? 'none';
       say(`${failure}, ${cards}, ${timing}: run ${run} of ${runs}, outage ${last} ms`);
     }

@@ -65,9 +65,11 @@ function formatOutcome({ outageMs, isDown, failure }: Outcome = {}): string {
 function missedBudgets(name: string, row: Row): string[] {
   const missed = Object.entries(row).flatMap(([program, { failure }]) => (failure ? `${program}: ${failure}` : []));
   const budgetMs = (row.keepalived?.outageMs ?? Infinity) + TOLERANCE_MS;
-  if (row.baton?.isDown) missed.push('baton: the address stays down');
-  else if (!OUTAGE_CASES[name]!.isPrice && (row.baton?.outageMs ?? 0) > budgetMs)
+  if (row.baton?.isDown) {
+    missed.push('baton: the address stays down');
+  } else if (!OUTAGE_CASES[name]!.isPrice && (row.baton?.outageMs ?? 0) > budgetMs) {
     missed.push(`baton: outage ${row.baton!.outageMs!.toFixed(0)} ms, budget ${budgetMs.toFixed(0)} ms`);
+  }
   return missed.map((line) => `${name}: ${line}`);
 }
 

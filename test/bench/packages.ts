@@ -114,8 +114,9 @@ export const packagesBench: Bench = {
   async run(words, log) {
     const given = parseBenchOptions(words, { packages: { type: 'string' }, json: { type: 'boolean' } });
     const all: PackageFigures[] = [];
-    for (const text of (given.packages ?? '50,500').split(','))
+    for (const text of (given.packages ?? '50,500').split(',')) {
       all.push(await measure(parseCountOption('packages', text, 50), log));
+    }
     const head = [
       'packages',
       ...PHASES.map((it) => `${it} CPU s`),

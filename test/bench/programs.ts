@@ -46,12 +46,14 @@ async function outages(runs: number, say: Log): Promise<BenchResult> {
     ),
   ];
   const found: Record<string, OutagePhases[]> = {};
-  for (const [name, scenario] of scenarios)
+  for (const [name, scenario] of scenarios) {
     for (let run = 1; run <= runs; run++) {
-      for (const [fault, parts] of Object.entries(await withWebSite(scenario)))
+      for (const [fault, parts] of Object.entries(await withWebSite(scenario))) {
         (found[`${name}: ${fault}`] ??= []).push(parts);
+      }
       say(`${name}: ${run} of ${runs}`);
     }
+  }
   const rows = Object.entries(found).map(([name, all]) => [
     name,
     ...PARTS.map((part) => formatSpread(all.map((one) => one[part]))),

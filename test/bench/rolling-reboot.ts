@@ -155,8 +155,9 @@ export async function measureRollingReboot(
 
     const { ipv4, ipv6 } = await stopLoad();
     const isClean = [ipv4, ipv6].every(({ errors, resets, downloads }) => errors + resets + downloads.broken === 0);
-    if (program === 'baton' && !isClean)
+    if (program === 'baton' && !isClean) {
       for (const node of order) say(node.try(`journalctl --output short-precise -u batond -u ${service}`).text);
+    }
     return { program, service, shutdownsMs, ipv4, ipv6 };
   } finally {
     activeLabs.delete(lab);

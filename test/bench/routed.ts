@@ -150,8 +150,9 @@ async function measure(
       else if (failure === 'hang') await contender.signal(from, 'SIGSTOP');
       else await lab.powerOff(from);
       await sleep(failure === 'hang' ? HANG_MS : 2000);
-      if (failure !== 'hang')
+      if (failure !== 'hang') {
         await waitUntil('the route has moved', async () => (await routedTo()) === otherNode(from), PATIENCE);
+      }
       await waitUntil('the client is answered', () => lab.isAnswered('client'), PATIENCE);
       const [outageMs, bothAnsweredMs] = [lab.longestOutageMs(since), lab.bothAnsweredMs(since)];
       measurements.push({ setup, failure, outageMs, bothAnsweredMs });
@@ -177,8 +178,9 @@ export const routedBench: Bench = {
     const all = Object.keys(BUDGETS_MS) as Failure[];
     const failures = all.filter((failure) => parseChoiceOption('only', options.only, all).includes(failure));
     const measurements: Measurement[] = [];
-    for (let run = 0; run < parseCountOption('runs', options.runs, 5); run++)
+    for (let run = 0; run < parseCountOption('runs', options.runs, 5); run++) {
       for (const setup of setups) measurements.push(...(await measure(setup, failures, log)));
+    }
     const missed: string[] = [];
     const rows = setups.flatMap((setup) =>
       failures.map((failure) => {
@@ -187,10 +189,12 @@ export const routedBench: Bench = {
         // The budgets assume a router that adds no delay of its own, and FRR waits 60 ms before it installs a route.
         const budgetMs = setup === 'bird-bird' || setup === 'frr-bird' ? BUDGETS_MS[failure] : Infinity;
         const { median } = computeSpread(outages)!;
-        if (median >= budgetMs)
+        if (median >= budgetMs) {
           missed.push(`${setup}, ${failure}: median ${median.toFixed(0)} ms, budget ${budgetMs} ms`);
-        if (setup !== 'keepalived-bird' && Math.max(...overlaps) > 0)
+        }
+        if (setup !== 'keepalived-bird' && Math.max(...overlaps) > 0) {
           missed.push(`${setup}, ${failure}: both nodes answered`);
+        }
         const budget = budgetMs === Infinity ? '-' : `${budgetMs}`;
         return [`${setup}, ${failure}`, budget, formatSpread(outages, 0), formatSpread(overlaps, 0)];
       }),

@@ -89,10 +89,11 @@ if (bench === undefined) usage(`which bench? There is: ${Object.keys(BENCHES).jo
 const refusal = refusalOfLab();
 if (refusal !== null) usage(refusal);
 
-for (const signal of ['SIGINT', 'SIGTERM'] as const)
+for (const signal of ['SIGINT', 'SIGTERM'] as const) {
   process.once(signal, () => {
     void Promise.allSettled([...activeLabs, ...activePairs].map((lab) => lab.destroy())).then(() => process.exit(130));
   });
+}
 
 // This variable makes Node read all certificates at each start, which takes longer than the rest of the start. Services
 // do not have it set.
@@ -108,8 +109,9 @@ try {
     loadBefore,
     loadAfter: loadavg()[0]!,
   };
-  if (process.argv.includes('--json')) console.log(JSON.stringify({ machine, ...figures, missed }, null, 2));
-  else {
+  if (process.argv.includes('--json')) {
+    console.log(JSON.stringify({ machine, ...figures, missed }, null, 2));
+  } else {
     const { kernel, node, cores } = machine;
     const load = `load ${loadBefore.toFixed(1)} before and ${machine.loadAfter.toFixed(1)} after`;
     const verdict = missed.length === 0 ? ['All budgets kept.'] : ['Not kept:', ...missed.map((line) => `  ${line}`)];

@@ -67,12 +67,16 @@ export const takeoverBench: Bench = {
     const takeovers: TakeoverFigures[] = [];
     const steadiness: FalseFailoverFigures[] = [];
     for (const each of chosen) {
-      for (const addresses of faults.length > 0 ? addressSets : [])
-        for (const program of programs)
+      for (const addresses of faults.length > 0 ? addressSets : []) {
+        for (const program of programs) {
           takeovers.push(...(await measureTakeovers(program, each, addresses, faults, runs, setup, say)));
-      if (parts.includes('steadiness'))
-        for (const program of programs)
+        }
+      }
+      if (parts.includes('steadiness')) {
+        for (const program of programs) {
           steadiness.push(await measureFalseFailovers(program, each, idleS, stressS, say));
+        }
+      }
     }
     const text = [...showTakeovers(takeovers), ...showSteadiness(steadiness)];
     return {
@@ -154,11 +158,13 @@ function missedTakeovers(all: readonly TakeoverFigures[]): string[] {
     if ((figures.blow === 'power-off' || figures.blow === 'links-lost') && figures.addresses === 1) {
       const budget = figures.detectionMs + POWER_OFF_OVER_MS;
       promise(outage <= budget, `outage ${outage.toFixed(1)} ms, budget ${budget} ms`);
-      if (keepalivedMs !== undefined && figures.timing !== 'own default')
+      if (keepalivedMs !== undefined && figures.timing !== 'own default') {
         promise(outage <= keepalivedMs, `outage ${outage.toFixed(1)} ms, keepalived ${keepalivedMs.toFixed(1)} ms`);
+      }
     }
-    if ((figures.blow === 'planned-move' || figures.blow === 'orderly-stop') && figures.addresses === 1)
+    if ((figures.blow === 'planned-move' || figures.blow === 'orderly-stop') && figures.addresses === 1) {
       promise(outage <= PLANNED_MS, `outage ${outage.toFixed(1)} ms, budget ${PLANNED_MS} ms`);
+    }
     promise(
       Math.max(0, ...figures.spreadMs) <= RECOVERY_SPREAD_BUDGET_MS,
       `last ${Math.max(0, ...figures.spreadMs).toFixed(0)} ms after first, budget ${RECOVERY_SPREAD_BUDGET_MS} ms`,

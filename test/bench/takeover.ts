@@ -172,12 +172,17 @@ export async function startBatonCluster(
     lab,
     ...(setup.isCoordinator && { prepare: () => electHome(lab) }),
     async inject(trigger, frozenMs) {
-      if (trigger === 'planned-move') await operate(['package', 'move', 'web', '--to', 'beta']);
-      else if (trigger === 'links-lost') await lab.injectFault(PUBLIC_LINK);
-      else if (trigger === 'power-off') await lab.injectFault({ fault: 'power-off', node: HOME });
-      else if (trigger === 'orderly-stop') await lab.injectFault({ fault: 'stop', node: HOME });
-      else if (trigger === 'killed') await lab.injectFault({ fault: 'kill', node: HOME });
-      else {
+      if (trigger === 'planned-move') {
+        await operate(['package', 'move', 'web', '--to', 'beta']);
+      } else if (trigger === 'links-lost') {
+        await lab.injectFault(PUBLIC_LINK);
+      } else if (trigger === 'power-off') {
+        await lab.injectFault({ fault: 'power-off', node: HOME });
+      } else if (trigger === 'orderly-stop') {
+        await lab.injectFault({ fault: 'stop', node: HOME });
+      } else if (trigger === 'killed') {
+        await lab.injectFault({ fault: 'kill', node: HOME });
+      } else {
         await lab.injectFault({ fault: 'freeze', node: HOME });
         await sleep(frozenMs);
         await lab.clearFault({ fault: 'freeze', node: HOME });
@@ -216,16 +221,20 @@ async function startKeepalivedCluster(
   return {
     lab,
     async inject(trigger, frozenMs) {
-      if (trigger === 'planned-move') home.setDemoted(true);
-      else if (trigger === 'links-lost') await lab.injectFault(PUBLIC_LINK);
-      else if (trigger === 'power-off') {
+      if (trigger === 'planned-move') {
+        home.setDemoted(true);
+      } else if (trigger === 'links-lost') {
+        await lab.injectFault(PUBLIC_LINK);
+      } else if (trigger === 'power-off') {
         // The links go down first, so that keepalived cannot send anything more. The lab's own power-off fault applies
         // only to batond.
         await Promise.all(LINKS.map((fault) => lab.injectFault(fault)));
         await home.end('SIGKILL');
-      } else if (trigger === 'orderly-stop') await home.end('SIGTERM');
-      else if (trigger === 'killed') await home.end('SIGKILL');
-      else {
+      } else if (trigger === 'orderly-stop') {
+        await home.end('SIGTERM');
+      } else if (trigger === 'killed') {
+        await home.end('SIGKILL');
+      } else {
         home.signal('SIGSTOP');
         await sleep(frozenMs);
         home.signal('SIGCONT');
@@ -308,13 +317,15 @@ export async function runFailoverOnce(
   const settleMs = trigger === 'killed' || trigger === 'frozen' ? FROZEN_TIMES * detectionMs : 2 * detectionMs;
   const until = Math.max(lab.now(), injectedAt + settleMs) + 1000;
   while (lab.now() < until) await sleep(POLL_INTERVAL_MS);
-  if (trigger !== 'frozen' && lab.currentOwner(addresses[0]!) === HOME && trigger !== 'killed')
+  if (trigger !== 'frozen' && lab.currentOwner(addresses[0]!) === HOME && trigger !== 'killed') {
     throw new Error(`after ${trigger} the addresses are where they were`);
+  }
   const gaps = gapsSince(lab, injectedAt);
   figures.outagesMs.push(Math.max(0, ...gaps.map((gap) => gap.toMs - gap.fromMs)));
   if (addresses.length > 1) figures.shortestMs.push(Math.min(...longestGaps(lab, injectedAt)));
-  if (addresses.length > 1 && gaps.length > 0)
+  if (addresses.length > 1 && gaps.length > 0) {
     figures.spreadMs.push(Math.max(...gaps.map((gap) => gap.toMs)) - Math.min(...gaps.map((gap) => gap.toMs)));
+  }
   figures.twoHoldersMs.push(overlapSince(lab, injectedAt));
   await look?.();
   await contender.repair(trigger);
@@ -367,7 +378,7 @@ export async function measureTakeovers(
   }));
   const contender = await startBenchCluster(program, timing, addresses, setup);
   try {
-    for (const figures of all)
+    for (const figures of all) {
       for (let run = 1; run <= runs; run++) {
         figures.runs++;
         const from = contender.lab.now();
@@ -381,9 +392,11 @@ export async function measureTakeovers(
         );
         if (figures.failures.length > 0) say(figures.failures.at(-1)!);
         const isSlow = program === 'baton' && (figures.outagesMs.at(-1) ?? 0) > detectionMs + POWER_OFF_OVER_MS;
-        if (isSlow || (figures.spreadMs.at(-1) ?? 0) > RECOVERY_SPREAD_BUDGET_MS)
+        if (isSlow || (figures.spreadMs.at(-1) ?? 0) > RECOVERY_SPREAD_BUDGET_MS) {
           timelineSince(contender.lab, from).forEach((line) => say(line));
+        }
       }
+    }
   } finally {
     await contender.down();
   }

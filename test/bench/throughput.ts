@@ -107,14 +107,16 @@ export const throughputBench: Bench = {
       }
       log(`waiting ${SETTLE_MS / 1000} s for batond to settle`);
       await sleep(SETTLE_MS);
-      for (const { name, rates } of results)
+      for (const { name, rates } of results) {
         for (let run = 0; run < runs; run++) {
-          for (const site of run % 2 === 0 ? sites : sites.toReversed())
+          for (const site of run % 2 === 0 ? sites : sites.toReversed()) {
             rates[site.program].push(await measureRate(site, SERVICES[name], seconds));
+          }
           rates.percent.push((100 * rates.baton[run]!) / rates.keepalived[run]!);
           rates.uncountedPercent.push((100 * rates.uncounted[run]!) / rates.keepalived[run]!);
           log(`${name}, run ${run + 1} of ${runs}: ${rates.percent[run]!.toFixed(0)}%`);
         }
+      }
     } finally {
       for (const site of sites) {
         activeLabs.delete(site);

@@ -26,8 +26,9 @@ async function measureOutage(site: WebSiteFixture, setup: Setup, phase: number):
   const { phasesMs } = SETUPS[setup];
   site.pinged = [];
   await buildNginxCluster(site, { systemd: 'nginx.service' });
-  if (setup === 'baton') await site.start(PREPARE_DEBIAN_NGINX);
-  else {
+  if (setup === 'baton') {
+    await site.start(PREPARE_DEBIAN_NGINX);
+  } else {
     await bootPacemaker(site, phasesMs / 1000);
     await site.startClient();
     await waitUntil('Pacemaker monitors nginx', async () =>
@@ -50,12 +51,13 @@ export const unitCrashBench: Bench = {
       (setups.some((setup) => setup !== 'baton') ? whyPacemakerUnavailable() : null);
     if (refusal !== null) throw new UsageError(refusal);
     const outagesMs: Partial<Record<Setup, number[]>> = {};
-    for (const setup of setups)
+    for (const setup of setups) {
       for (let run = 0; run < runs; run++) {
         const ms = await withWebSite((site) => measureOutage(site, setup, run / runs));
         (outagesMs[setup] ??= []).push(ms);
         log(`${setup}: ${ms.toFixed(0)} ms`);
       }
+    }
     const rows = setups.map((setup) => [SETUPS[setup].title, formatSpread(outagesMs[setup]!, 0)]);
     const medianMs = computeSpread(outagesMs.baton ?? [])?.median ?? 0;
     return {

@@ -111,8 +111,9 @@ export class WebSiteFixture {
     const root = join(this.folder, 'baton');
     removeDirectory(root);
     const filter = (path: string): boolean => !/\.map$|\/(?:drill|simulator|namespaces|obj\.target)$/.test(path);
-    for (const part of INSTALLED)
+    for (const part of INSTALLED) {
       cpSync(fileURLToPath(new URL(part, packageRoot())), join(root, part), { recursive: true, filter });
+    }
     writeFileSync(join(root, 'package.json'), JSON.stringify({ type: 'module', version }));
   }
 
@@ -158,10 +159,11 @@ export class WebSiteFixture {
 
   async journal(): Promise<JournalLine[]> {
     const lines: JournalLine[] = [];
-    for (const node of this.nodes)
+    for (const node of this.nodes) {
       await this.ask(node, async (control) => {
         for await (const line of control.events({ follow: false })) lines.push(line);
       });
+    }
     return lines.sort((a, b) => a.at - b.at);
   }
 

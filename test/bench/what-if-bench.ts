@@ -78,12 +78,14 @@ export const whatIfBench: Bench = {
     for (const injections of cases) {
       const faults = injections.map(({ at, fault }) => (at > 0 ? `${fault} (after ${at / 1000} s)` : fault));
       const one: Compared = { faults, predicted: [], measured: [] };
-      for (let seed = 1; seed <= rehearsals; seed++)
+      for (let seed = 1; seed <= rehearsals; seed++) {
         one.predicted.push(
           ...computeOutcome(situation, await simulateFaults(situation, injections, { seed, brief: true })).packages,
         );
-      for (let seed = 1; seed <= runs; seed++)
+      }
+      for (let seed = 1; seed <= runs; seed++) {
         one.measured.push(...(await runFaultsOnKernel(situation, injections, seed)).packages);
+      }
       say(
         `${faults.join(', ')}: predicted ${formatSpread(outagesOf(one.predicted))}, measured ${formatSpread(outagesOf(one.measured))} ms`,
       );
@@ -97,8 +99,9 @@ function read(words: readonly string[]): { runs: number; rehearsals: number; cas
   try {
     const { values } = parseArgs({ args: [...words], options: OPTIONS });
     const [first, last = first] = (values.only ?? `1..${WHAT_IF_CASES.length}`).split('..').map(Number);
-    if (!first || !last || last > WHAT_IF_CASES.length)
+    if (!first || !last || last > WHAT_IF_CASES.length) {
       throw new UsageError(`--only wants faults from 1 to ${WHAT_IF_CASES.length}, such as 2..4`);
+    }
     return {
       runs: parseCountOption('runs', values.runs, 2),
       rehearsals: parseCountOption('rehearsals', values.rehearsals, 5),

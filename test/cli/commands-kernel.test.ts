@@ -140,8 +140,9 @@ describe.skipIf(!asRoot)('commands against a real daemon (needs root: network na
 
   test('the JSON output of links and why uses ISO 8601 timestamps', () => {
     const moment = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;
-    for (const args of [['links'], ['links', '--matrix']])
+    for (const args of [['links'], ['links', '--matrix']]) {
       expect(json<{ nics: { since: string }[] }>(...args).nics[0]?.since).toMatch(moment);
+    }
     expect(json<{ decisions: { at: string }[] }>('why', 'eth0').decisions[0]?.at).toMatch(moment);
   });
 

@@ -20,8 +20,16 @@ test('every way to ask for help prints thirteen commands, within 80 columns', ()
   expect(entriesOf(help)).toHaveLength(13);
   expect(help).toContain('baton --help --all');
   expect(help.split('\n').filter((line) => line.length > 80)).toEqual([]);
-  for (const args of [[], ['-h'], ['help'], ['help', '--help'], ['--help', '--run-dir', '/run'], ['--json', '--help']])
+  for (const args of [
+    [],
+    ['-h'],
+    ['help'],
+    ['help', '--help'],
+    ['--help', '--run-dir', '/run'],
+    ['--json', '--help'],
+  ]) {
     expect(baton(...args), args.join(' ')).toBe(help);
+  }
 });
 
 test('--all lists every command by task, within 80 columns', () => {
@@ -32,8 +40,9 @@ test('--all lists every command by task, within 80 columns', () => {
     ['help', '--all'],
     ['-h', '--all'],
     ['--all', '--help'],
-  ])
+  ]) {
     expect(baton(...args), args.join(' ')).toBe(help);
+  }
 });
 
 test('"baton help" with a command prints the help of that command', () => {

@@ -47,8 +47,9 @@ async function answerTo(line: string, exit = 2): Promise<string> {
   const found = findCommand(args);
   // oclif calls the hook for unknown commands also for a word after a command that takes none.
   const isStray = found && Object.keys(found.command.args).length === 0 && /^[^-]/.test(found.rest[0] ?? '');
-  if (found === null || isStray)
+  if (found === null || isStray) {
     return describeUnknownCommand(args, await readSlipContext(args, config.commands)).join('\n');
+  }
   const printed = vi.spyOn(console, 'error').mockImplementation(() => {});
   try {
     await expect(config.runCommand(found.command.id, found.rest)).rejects.toMatchObject({ oclif: { exit } });
@@ -183,8 +184,9 @@ test.each([
 
 test('only a host without a configuration and a stored state is led to init and join', async () => {
   const missing = `--config ${join(folder, 'missing.yaml')}`;
-  for (const answer of [await answerTo(`status ${missing}`, 3), await answerTo(`doctor ${missing}`)])
+  for (const answer of [await answerTo(`status ${missing}`, 3), await answerTo(`doctor ${missing}`)]) {
     expect(answer).toMatch(/run: baton init ADDRESS.*\n.*run: baton join HOST/);
+  }
   expect(await answerTo('status', 3)).not.toContain('baton init');
   // A path that cannot be examined does not prove that the file is missing.
   expect(await answerTo(`status --config ${'x'.repeat(300)}`, 3)).not.toContain('baton init');

@@ -16,7 +16,8 @@ export function createProjectWithClient(): string {
   const fromCore = ['base/back-off', 'event-catalog', 'request', 'reporting/placement-causes'].map(
     (name) => `dist/src/core/${name}.js`,
   );
-  for (const path of ['package.json', 'dist/src/client', ...fromCore])
+  for (const path of ['package.json', 'dist/src/client', ...fromCore]) {
     cpSync(join(REPOSITORY_ROOT, path), join(folder, 'node_modules/baton', path), { recursive: true });
+  }
   return folder;
 }

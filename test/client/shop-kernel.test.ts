@@ -48,8 +48,9 @@ describe.skipIf(reason)(`an application that calls a package ${reason ?? ''}`, (
 
   beforeAll(async () => {
     project = createProjectWithClient();
-    for (const name of ['shop-server.mjs', 'shop-application.mjs'])
+    for (const name of ['shop-server.mjs', 'shop-application.mjs']) {
       cpSync(join(REPOSITORY_ROOT, 'docs/samples', name), join(project, name));
+    }
     const server = `${process.execPath} ${project}/shop-server.mjs ${project}/orders`;
     const service = ['/bin/sh', '-c', `BATON_RUN_DIR=${lab.pathOf('$BATON_NODE', 'run')} exec ${server}`];
     const resources = [

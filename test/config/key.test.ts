@@ -81,8 +81,9 @@ test.each<[string, (path: string) => void, RegExp | null]>([
   (what, make, refusal) => {
     const path = join(folder, what.replace(/\W/g, '-'));
     make(path);
-    if (refusal === null) expect(readClusterKeys(path)[0]!).toHaveLength(32);
-    else {
+    if (refusal === null) {
+      expect(readClusterKeys(path)[0]!).toHaveLength(32);
+    } else {
       expect(() => readClusterKeys(path)[0]!).toThrow(refusal);
       expect(() => readClusterKeys(path)[0]!).toThrow(KeyError);
     }

@@ -82,8 +82,9 @@ describe.skipIf(!existsSync('/usr/lib/python3/dist-packages/yaml'))(
         editor.remove(['cluster']);
         return [editor.text(), stringifyYaml({ value }), stringifyPortableYaml({ value })];
       });
-      for (const [i, saved] of resave(texts).entries())
+      for (const [i, saved] of resave(texts).entries()) {
         expect(meaningOf(saved), texts[i]).toEqual({ value: values[Math.floor(i / 3)] });
+      }
     }, 120_000);
 
     test('an imported configuration has the same digest, even if the file had an unquoted argument before', () => {

@@ -26,6 +26,7 @@ test.each(['a#b', 'a/b?c', '12\\b', 'p@ss:w/rd@', '100% sure', 'ä[$]&'])(
 );
 
 test('a proxy URL that is already valid stays as it is', () => {
-  for (const url of ['http://me:a%23b@proxy:3128/', 'http://proxy:3128/', 'http://[::1]:3128'])
+  for (const url of ['http://me:a%23b@proxy:3128/', 'http://proxy:3128/', 'http://[::1]:3128']) {
     expect(proxyOf(fileWith(url))).toBe(url);
+  }
 });

@@ -17,7 +17,8 @@ test.skipIf(reason).each(RELEASES)(
   (release) => {
     const files = shippedClusterFiles(release);
     expect(Object.keys(files)).toEqual(Object.keys(expected[release]!));
-    for (const [name, digest] of Object.entries(expected[release]!))
+    for (const [name, digest] of Object.entries(expected[release]!)) {
       if (digest !== null) expect(parseCluster(files[name]!, name).digest, name).toBe(digest);
+    }
   },
 );

@@ -128,8 +128,9 @@ describe('node', () => {
       200,
       snapshot,
     );
-    for (let at = 250; at < 3000; at += 50)
+    for (let at = 250; at < 3000; at += 50) {
       expect(two.step(at, { kind: 'woke' })).toEqual(one.step(at, { kind: 'woke' }));
+    }
     expect(two.status(3000)).toEqual(one.status(3000));
   });
 });
@@ -162,9 +163,11 @@ describe('purity', () => {
       for (let now = 1; last.at(-1)?.kind !== 'exit' && now < 100; now++) {
         const input: Input = now === 1 ? { kind: 'stop-asked', how } : { kind: 'woke' };
         const actions = node.step(now, input);
-        for (const action of actions)
-          if (action.kind === 'change-host')
+        for (const action of actions) {
+          if (action.kind === 'change-host') {
             actions.push(...node.step(now, { kind: 'host-changed', id: action.id, undone: false }));
+          }
+        }
         last = actions;
       }
       expect(last.at(-1)).toEqual({ kind: 'exit', code: 0 });

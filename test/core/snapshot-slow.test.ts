@@ -76,7 +76,7 @@ const scenarios = listScenarios()
   .map(loadScenario)
   .filter(({ name }) => NAMES.includes(name));
 
-for (const scenario of scenarios)
+for (const scenario of scenarios) {
   test(
     `a node restored from a JSON snapshot behaves like the original in scenario ${scenario.name}`,
     { tags: IN_CI.includes(scenario.name) ? [] : ['release'] },
@@ -88,3 +88,4 @@ for (const scenario of scenarios)
       expect(watch.twins).toBeGreaterThan(10);
     },
   );
+}

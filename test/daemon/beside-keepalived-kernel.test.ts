@@ -47,8 +47,9 @@ describe.skipIf(!asRoot || !existsSync(KEEPALIVED))('shadow mode beside keepaliv
   function start(node: string, what: string, ...command: string[]): void {
     const child = spawn('ip', ['netns', 'exec', spaces[node]!.name, ...command]);
     logs[`${node} ${what}`] = '';
-    for (const output of [child.stdout, child.stderr])
+    for (const output of [child.stdout, child.stderr]) {
       output.on('data', (chunk) => (logs[`${node} ${what}`] += String(chunk)));
+    }
     children.push(child);
   }
 
@@ -70,8 +71,9 @@ describe.skipIf(!asRoot || !existsSync(KEEPALIVED))('shadow mode beside keepaliv
       start(node, 'keepalived', KEEPALIVED, '--dont-fork', '--log-console', '--vrrp', ...files);
     }
     writeFileSync(at('cluster.yaml'), `${NODES}key: ${at('key')}\n`);
-    for (const words of [['keygen'], ['import', at('alpha.conf'), '--node', 'alpha', '--write']])
+    for (const words of [['keygen'], ['import', at('alpha.conf'), '--node', 'alpha', '--write']]) {
       execFileSync(process.execPath, baton(...words), { stdio: 'pipe' });
+    }
     await waitUntil('alpha is master', () => stateOf('alpha').includes('10.77.0.100/24'));
   });
 

@@ -98,8 +98,9 @@ function buildNetwork(): void {
   }
   spaces.alpha.ip(`link add hb0 up type veth peer name hb0 netns ${spaces.beta.name}`);
   spaces.beta.ip('link set hb0 up');
-  for (const [i, host] of (['alpha', 'beta'] as const).entries())
+  for (const [i, host] of (['alpha', 'beta'] as const).entries()) {
     spaces[host].ip(`address add 10.78.0.${i + 1}/24 dev hb0`);
+  }
   for (const [host, n] of Object.entries({ dhcp: 253, client: 50, beta: 2, gamma: 3, delta: 4 }) as [Host, number][]) {
     spaces[host].ip(`address add 10.77.0.${n}/24 dev eth0`);
     spaces[host].ip(`address add fd77::${n}/64 dev eth0 nodad`);
@@ -165,8 +166,9 @@ test.skipIf(!asRoot || ![NETWORKD, DNSMASQ].every((path) => existsSync(path)))(
   async () => {
     folder = createTempDirectory('bystanders');
     onTestFailed(() => {
-      for (const [name, log] of Object.entries(logs))
+      for (const [name, log] of Object.entries(logs)) {
         if (/networkd|dnsmasq/.test(name)) console.error(`${name}:\n${log.slice(-2000)}`);
+      }
     });
     buildNetwork();
     assignLeases({ alpha: FIRST_LEASE });
@@ -227,7 +229,8 @@ test.skipIf(!asRoot || ![NETWORKD, DNSMASQ].every((path) => existsSync(path)))(
     // alpha would answer the pings too, so the replies alone do not prove that they reached the laptop.
     expect(spaces.client.ip(`neigh show ${FIRST_LEASE}`)).toContain(macOf('laptop'));
     expect([has('alpha', FIRST_LEASE), conflicts('laptop')]).toEqual([false, []]);
-    for (const host of ['gamma', 'delta'])
+    for (const host of ['gamma', 'delta']) {
       expect(logs[`${host} batond`]).not.toMatch(/"(address-conflict|node-copied|cabling|switch-started)"/);
+    }
   },
 );

@@ -93,8 +93,9 @@ ip address add 10.77.0.1/24 dev eth0`,
       baton('notify test');
       const rightsOf = (event: string, spool: string) => new RegExp(`^${event} (.*)`, 'm').exec(read(spool))?.[1];
       expect(rightsOf('test', 'home/root-spool')).toMatch(/^root CapEff: \w+ NoNewPrivs: 0$/);
-      for (const spool of ['home/root-spool', 'home/user-spool'])
+      for (const spool of ['home/root-spool', 'home/user-spool']) {
         await vi.waitFor(() => expect(rightsOf('package-started', spool)).toBe(rightsOf('test', spool)), PATIENCE);
+      }
       expect(rightsOf('test', 'home/user-spool')).toBe('nobody');
     });
 

@@ -130,8 +130,9 @@ describe.skipIf(reason !== null)(`a host's own configuration ${reason ?? ''}`, (
     await until('10.77.0.1/24', 'eth0');
     await lab.injectFault({ fault: 'stop', node: 'alpha' });
     const after = await networkSnapshot(node);
-    for (const [what, text] of Object.entries(before))
+    for (const [what, text] of Object.entries(before)) {
       expect(sorted(what, withoutTimers(after[what] ?? '')), what).toEqual(sorted(what, withoutTimers(text)));
+    }
   });
 });
 
@@ -146,13 +147,14 @@ function sorted(what: string, text: string): unknown {
   for (const row of rows) {
     const addresses = row['addr_info'] as { family: string }[] | undefined;
     const of = (family: string): unknown[] => (addresses ?? []).filter((address) => address.family === family);
-    if (addresses)
+    if (addresses) {
       row['addr_info'] = [
         ...of('inet'),
         ...of('inet6')
           .map((address) => JSON.stringify(address))
           .sort(),
       ];
+    }
   }
   return rows;
 }

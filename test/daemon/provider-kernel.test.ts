@@ -37,8 +37,9 @@ describe.skipIf(reason !== null)(`an address that a provider moves ${reason ?? '
     (JSON.parse((await baton(node, 'report --json')).stdout) as AvailabilityReport).packages[0]!;
   const expectState = (node: Active, state: string, seenBy = NODES) =>
     vi.waitFor(async () => {
-      for (const viewer of seenBy)
+      for (const viewer of seenBy) {
         expect((await lab.status(viewer))?.packages[0]).toMatchObject({ node, state: 'running', provider: { state } });
+      }
       if (state !== 'waiting') expect(api.servers[ADDRESS]).toBe(IDS[node]);
     }, PATIENCE);
   /** The command returns only when the provider has confirmed the address, or the move has failed. */

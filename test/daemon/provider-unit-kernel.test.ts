@@ -66,7 +66,8 @@ ip address add 10.77.0.1/24 dev eth0`,
     api.failure = 'server_error';
     expect(await run('check --host --node alpha')).toMatch(/warning the provider of 203.0.113.10 .*server_error/);
     renameSync(`${folder}/hetzner.env`, `${folder}/elsewhere`);
-    for (const command of ['check --host', 'doctor'])
+    for (const command of ['check --host', 'doctor']) {
       expect(await run(`${command} --node alpha`)).toContain('hetzner.env does not exist');
+    }
   },
 );

@@ -60,7 +60,7 @@ async function start(ip: { address: string; mac?: string }, rulesOfAllHosts: str
 }
 
 describe.skipIf(reason !== null)(`reachability ${reason ?? ''}`, { timeout: 120_000 }, () => {
-  for (const ip of [IPV4, IPV6, { ...IPV4, mac: '02:00:5e:00:01:07' }])
+  for (const ip of [IPV4, IPV6, { ...IPV4, mac: '02:00:5e:00:01:07' }]) {
     it(`${JSON.stringify(ip)} leaves a node whose firewall blocks the service`, ip === IPV4 ? {} : SLOW, async () => {
       const { drop, expectOnBoth, expectServed, causes, startClient } = await start(ip);
       await startClient();
@@ -69,6 +69,7 @@ describe.skipIf(reason !== null)(`reachability ${reason ?? ''}`, { timeout: 120_
       expectServed();
       expect(causes('placed')).toEqual(['first-placement', 'probe-failed']);
     });
+  }
 
   it.each([IPV4, IPV6])('a move of %j that the router does not follow is undone', SLOW, async (ip) => {
     const { lab, on, expectOnBoth, expectServed, startClient } = await start(ip);

@@ -72,8 +72,9 @@ describe.skipIf(reason !== null)(`planned moves between real daemons ${reason ??
     lab.watchOnly([]);
     await lab.build(scenario);
     client = start('client');
-    for (const node of NODES)
+    for (const node of NODES) {
       inside(node, 'sysctl', '-qw', 'net/ipv4/ip_nonlocal_bind=1', 'net/ipv6/ip_nonlocal_bind=1');
+    }
     await Promise.all(
       NODES.flatMap((node) => [lab.startDaemon(node), start(node).call('serve', node, [...DNS, ...API, ...WEB])]),
     );

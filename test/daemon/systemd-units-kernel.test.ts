@@ -374,8 +374,9 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
         'old.service of package db stays active when its processes die',
         'set startTimeout of the resource to 150s',
         'set stopTimeout of the resource to 900s',
-      ])
+      ]) {
         expect(output).toContain(expected);
+      }
 
       await sh(fixes.join('\n'));
       const after = await checkHost(

@@ -91,9 +91,11 @@ async function expectQuietUpgrade(lab: NamespacesLab, addresses: string[]): Prom
   const watchDuring = async (work: Promise<unknown>, nodes: string[]): Promise<void> => {
     const done = work.then(() => true);
     do {
-      for (const node of nodes)
-        for (const problem of criticalProblems((await lab.status(node))!))
+      for (const node of nodes) {
+        for (const problem of criticalProblems((await lab.status(node))!)) {
           if (!excused.get(node)?.includes(problem)) critical.add(`${node}: ${problem}`);
+        }
+      }
     } while (!(await Promise.race([done, sleep(250, false)])));
   };
   for (const node of NODES) {

@@ -76,7 +76,7 @@ test.skipIf(noSystemd)(
       const before = { nginx: await site.processes('alpha', 'nginx'), at: site.lab.now() };
       await site.lab.runUntil(before.at + 500);
       const lostBefore = lost();
-      for (let n = 1; n <= RESTARTS; n++)
+      for (let n = 1; n <= RESTARTS; n++) {
         for (const how of ['kill', 'restart', 'upgrade']) {
           const { pid } = (await daemon())!;
           if (how === 'upgrade') site.install(`0.1.${n}`);
@@ -86,6 +86,7 @@ test.skipIf(noSystemd)(
             return now?.pid !== pid && now?.status.gate === 'open';
           });
         }
+      }
       expect((await daemon())!.version).toBe(`0.1.${RESTARTS}`);
       expect(await site.processes('alpha', 'nginx')).toEqual(before.nginx);
       expect(readFileSync(calls, 'utf8')).toBe('alpha start\n');

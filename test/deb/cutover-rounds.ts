@@ -67,10 +67,11 @@ export async function cutOver(
   const output = await node.runAsync(`baton cutover ${args}`);
   for (const address of ADDRESSES) {
     const holders = (await holdersOf(pair, address)).join(', ');
-    if (holders !== holder.name)
+    if (holders !== holder.name) {
       throw new Error(
         `after "baton cutover ${args}" on ${node.name}, ${address} is on: ${holders || 'no node'}\n${output}`,
       );
+    }
   }
   return output;
 }

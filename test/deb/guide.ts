@@ -90,8 +90,9 @@ export const GUIDE_STEPS: Record<string, DebTestStep> = {
     stopHelpers();
     assert.match(linesOf(site, 'smtp').join('\n'), /Subject: [^\\]*WARNING/);
     assert.match(linesOf(site, 'http').join('\n'), /is DOWN/);
-    for (const name of ['alpha', 'beta', 'gamma'])
+    for (const name of ['alpha', 'beta', 'gamma']) {
       assert.equal(guide.server(name).run('find /etc /var/lib /usr/lib -name "baton*"; nft list tables'), '');
+    }
     assert(!(await guide.run('client', `ping -c 1 -W 1 ${ADDRESS}`)).ok);
   },
 };

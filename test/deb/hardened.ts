@@ -47,11 +47,13 @@ const hasAlarm = (on: DebianMachine, code: string): boolean => on.try('baton sta
 
 export const HARDENED_STEPS: Record<string, DebTestStep> = {
   async 'the package installs on hardened servers, and lists its components'({ alpha, beta }) {
-    for (const on of [alpha, beta])
+    for (const on of [alpha, beta]) {
       for (const line of [HARDEN, START_SERVICE, `dpkg -i ${debPathPattern(DEB_VERSIONS.first)}`]) run(on, line);
+    }
     const components = alpha.run('cat /usr/share/doc/baton/sbom.cdx.json');
-    for (const name of ['"pkg:npm/yaml@', '"cpe:2.3:a:nodejs:node.js:', '"cpe:2.3:a:openssl:openssl:'])
+    for (const name of ['"pkg:npm/yaml@', '"cpe:2.3:a:nodejs:node.js:', '"cpe:2.3:a:openssl:openssl:']) {
       assert.ok(components.includes(name), `The bill of materials lacks ${name}`);
+    }
   },
 
   async 'init names the noexec mount'({ alpha }) {
@@ -64,8 +66,9 @@ export const HARDENED_STEPS: Record<string, DebTestStep> = {
     run(alpha, `echo '${exemption}' >> /etc/sudoers`);
     followNoexecAdvice(beta, JOIN);
     const [rule] = readAdvice(beta, JOIN, /add "([^"]+)" to the output chain.*in and out on both hosts/s);
-    for (const on of [alpha, beta])
+    for (const on of [alpha, beta]) {
       for (const chain of ['input', 'output']) run(on, `nft add rule inet site ${chain} ${rule}`);
+    }
     run(beta, JOIN);
     await waitUntilHealthy(alpha);
   },

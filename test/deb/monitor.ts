@@ -99,8 +99,9 @@ export const MONITOR_STEPS: Record<string, DebTestStep> = {
       assert.equal(on.run('systemctl is-enabled batond'), 'enabled');
     }
     for (const on of hosts) await waitUntilHealthy(on);
-    for (const on of hosts)
+    for (const on of hosts) {
       assert.doesNotMatch(show(on, 'baton links --history'), /^\w+\/eth.*( [1-9][\d.]*%| 0\.\d*[1-9]%|dead)/m);
+    }
     assertSettingsAreUnchanged();
     alpha.run(`echo "console: { listen: '127.0.0.1:7780' }" >> /etc/baton/cluster.yaml; baton apply`);
   },

@@ -13,12 +13,13 @@ const HOSTS: Record<string, Host[]> = { alpha: ['alpha'], beta: ['beta'], 'both 
 /** Parses the lines below one `# On ...` comment. Throws if the comment or a client's command has an unknown form. */
 function parsePart(part: string): QuickStartInstruction[] {
   const [header = '', ...lines] = part.trimEnd().split('\n');
-  if (header === '# On a client')
+  if (header === '# On a client') {
     return lines.map((line) => {
       const expected = /# prints (\S+)/.exec(line)?.[1];
       if (expected === undefined) throw new Error(`a client's command needs a "# prints" comment: ${line}`);
       return { kind: 'request', line, expected };
     });
+  }
   const [, where = '', verb, path] = /^# On ([\w ]+)(?:, (create|append to) (\/\S+))?$/.exec(header) ?? [];
   const hosts = HOSTS[where];
   if (hosts === undefined) throw new Error(`this line names no known host: ${header}`);

@@ -51,8 +51,9 @@ export function assertTwoCommandsSuffice(instructions: readonly QuickStartInstru
   assert(start >= 0 && failover !== undefined, 'the text must use baton init, and show a failover');
   assert(!instructions.some(({ kind }) => kind === 'file'), 'the text must need no editor');
   const steps = instructions.slice(start, instructions.indexOf(failover));
-  for (const host of ['alpha', 'beta'] as const)
+  for (const host of ['alpha', 'beta'] as const) {
     assert(steps.filter((it) => it.kind === 'command' && it.hosts.includes(host)).length <= 2, `${host} needs more`);
+  }
 }
 
 export const QUICK_START_STEPS: Record<string, DebTestStep> = {
@@ -76,8 +77,9 @@ export const QUICK_START_STEPS: Record<string, DebTestStep> = {
       ['alpha', 'beta', 'alpha'],
       'the quick start must show two failovers',
     );
-    for (const unit of ['batond', 'baton-gate'])
+    for (const unit of ['batond', 'baton-gate']) {
       assert.equal(site.alpha.run(`systemctl is-enabled ${unit}`), 'enabled');
+    }
     return results.join(', ');
   },
 };

@@ -71,8 +71,9 @@ describe.skipIf(!canRun)('a reboot without a drain (needs root, systemd and hapr
     // systemd would undo a SIGSTOP, and thaw the unit's own control group.
     const unit = join(alpha.controlGroup, 'system.slice/batond.service');
     mkdirSync(join(unit, 'hung'));
-    for (const pid of readFileSync(join(unit, 'cgroup.procs'), 'utf8').trim().split('\n'))
+    for (const pid of readFileSync(join(unit, 'cgroup.procs'), 'utf8').trim().split('\n')) {
       writeFileSync(join(unit, 'hung/cgroup.procs'), pid);
+    }
     writeFileSync(join(unit, 'hung/cgroup.freeze'), '1');
     const log = await reboot(alpha, betaServes);
     expect(log).toContain("batond.service: State 'stop-sigterm' timed out");

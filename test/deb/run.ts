@@ -65,13 +65,16 @@ async function main(): Promise<void> {
     const hasUpgrade = parts.some((part) => ['guide', 'life-cycle', 'ansible', 'tie-breaker'].includes(part));
     let file = '';
     await timed('the packages are built', () => {
-      for (const version of hasUpgrade ? Object.values(DEB_VERSIONS) : [DEB_VERSIONS.first])
+      for (const version of hasUpgrade ? Object.values(DEB_VERSIONS) : [DEB_VERSIONS.first]) {
         file = buildDeb(version, shared, nodeOf(version));
-      if (parts.includes('rpm'))
+      }
+      if (parts.includes('rpm')) {
         for (const version of Object.values(DEB_VERSIONS)) buildRpm(version, shared, nodeOf(version));
+      }
     });
-    if (needsLintian)
+    if (needsLintian) {
       await timed('lintian passes', () => void runTool('lintian', ['--fail-on', 'error,warning', file]));
+    }
     let base = '';
     await timed(`Debian ${suite} is installed`, () => {
       base = debianRoot(suite, ['man-db', 'zsh', 'python3-apt', 'ifupdown', 'curl'], CACHE_HAPROXY);
@@ -86,10 +89,11 @@ async function main(): Promise<void> {
       rmSync(join(shared, 'arbiter'), { force: true });
     }
   } catch (error) {
-    for (const on of site ? [site.alpha, site.beta] : [])
+    for (const on of site ? [site.alpha, site.beta] : []) {
       console.error(
         `── ${on.name}\n${on.try('baton status || true; journalctl -n 25 -o cat -u batond -u baton-gate').text}`,
       );
+    }
     throw error;
   } finally {
     await cleanUp();

@@ -75,8 +75,9 @@ export const TIE_BREAKER_STEPS: Record<string, DebTestStep> = {
 
   async 'the service runs as an unprivileged user in its sandbox'() {
     const status = gamma.run(`cat /proc/${show(gamma, 'MainPID', UNIT)}/status`);
-    for (const line of [/^Uid:\t[1-9]/m, /^CapBnd:\t0+$/m, /^NoNewPrivs:\t1$/m, /^Seccomp:\t2$/m])
+    for (const line of [/^Uid:\t[1-9]/m, /^CapBnd:\t0+$/m, /^NoNewPrivs:\t1$/m, /^Seccomp:\t2$/m]) {
       assert.match(status, line);
+    }
     assert.equal(gamma.run(`systemd-analyze verify ${UNIT}.service; systemctl is-enabled ${UNIT}`), 'enabled');
     const exposure = gamma.run(`systemd-analyze security ${UNIT} | tail -1 | grep -o '[0-9.]\\{3,\\}'`);
     return `exposure ${exposure}, ${/^VmRSS:\s*(.*)$/m.exec(status)![1]} resident`;

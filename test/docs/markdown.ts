@@ -51,8 +51,9 @@ export function parsePage(path: string, markdown: string): MarkdownPage {
     blocks.push({ line: lineNumberAt(markdown, index) + 1, info: groups!['info']!.trim(), text });
   }
   const unfenced = markdown.replace(FENCED, blank);
-  for (const { 0: text, index } of unfenced.matchAll(INDENTED))
+  for (const { 0: text, index } of unfenced.matchAll(INDENTED)) {
     blocks.push({ line: lineNumberAt(unfenced, index), info: 'indented', text });
+  }
   return { path, prose: unfenced.replace(INDENTED, blank), blocks };
 }
 

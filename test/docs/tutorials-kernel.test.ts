@@ -42,7 +42,7 @@ async function bootSite(nics: string[]): Promise<{ site: DebianTestSite; reader:
   });
   const gamma = site.addServer('gamma', 9);
   const servers = [site.alpha, site.beta, gamma];
-  for (const { name } of servers)
+  for (const { name } of servers) {
     execFileSync('unshare', [
       '--mount',
       'sh',
@@ -53,6 +53,7 @@ async function bootSite(nics: string[]): Promise<{ site: DebianTestSite; reader:
       REPOSITORY_ROOT,
       process.execPath,
     ]);
+  }
   await Promise.all(servers.map((server) => server.boot()));
   site.alpha.run('ssh-keygen -q -t ed25519 -N "" -f /etc/ssh/ssh_host_ed25519_key; systemctl start ssh');
   site.allowSsh();

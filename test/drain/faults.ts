@@ -72,8 +72,9 @@ export function findFaults(name: SetUpName, measurement: Measurement): string[] 
     return fault === null ? [] : `${kind} ${family} client ${place}: ${fault} (plain: ${plain}, drain: ${drained})`;
   });
   const faults = [...inCells, ...faultsInReport(measurement, SET_UPS[name])];
-  if (!measurement.cells.some(({ kind, plain }) => kind === 'udp' && plain === 'interrupted'))
+  if (!measurement.cells.some(({ kind, plain }) => kind === 'udp' && plain === 'interrupted')) {
     faults.push('no UDP client notices a plain move');
+  }
   if (faults.length === 0) return [];
   return [...faults, ...measurement.events.map((entry) => JSON.stringify(entry))].map((line) => `${name}: ${line}`);
 }

@@ -156,11 +156,12 @@ export async function configureNode(node: LabNode, setUp: HostSetUp, bond?: Bond
     'net/ipv6/conf/default/accept_dad': 0,
   });
   if (bond !== undefined) await createBond(node, bond);
-  if (setUp.isBridged)
+  if (setUp.isBridged) {
     await runIpBatch(namespace, [
       `link add name br0 address 02:ba:70:00:0${node.number}:00 up type bridge forward_delay 0 mcast_snooping 0`,
       `link set ${uplinkOf(bond)} master br0`,
     ]);
+  }
   await runIpBatch(namespace, addAddresses(interfaceOf(setUp, bond), nodeAddresses(node.number)));
   await (setUp.isBridged ? addBridgedGuest(node) : addRoutedGuest(node));
   await setUp.apply?.(node);

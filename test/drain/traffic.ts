@@ -64,7 +64,9 @@ async function useConnection(socket: Socket, kind: ClientKind): Promise<Outcome>
       isLast = isFinishing;
       if (!(await ask(socket, kind))) return isFinishing ? 'stuck' : 'interrupted';
     }
-  } else if (!(await nextAnswer(socket))) return isFinishing && kind === 'idle' ? 'stuck' : 'interrupted';
+  } else if (!(await nextAnswer(socket))) {
+    return isFinishing && kind === 'idle' ? 'stuck' : 'interrupted';
+  }
   socket.end();
   return 'served';
 }
@@ -72,8 +74,9 @@ async function useConnection(socket: Socket, kind: ClientKind): Promise<Outcome>
 async function sendQueries(address: string): Promise<Outcome> {
   const answers: number[] = [];
   const socket = openUdp(address).on('message', (bytes) => answers[Number(bytes)]!++);
-  for (; !isFinishing; await sleep(REQUEST_INTERVAL_MS))
+  for (; !isFinishing; await sleep(REQUEST_INTERVAL_MS)) {
     socket.send(String(answers.push(0) - 1), PORT, address, ignore);
+  }
   while (answers.at(-1) === 0) await sleep(REQUEST_INTERVAL_MS);
   return answers.every((count) => count === 1) ? 'served' : 'interrupted';
 }
@@ -109,17 +112,20 @@ const requests = {
 
   /** Starts a client of each kind for each address. A lasting connection has had one answer when this returns. */
   async start(kinds: ClientKind[], addresses: string[]): Promise<void> {
-    for (const kind of kinds)
+    for (const kind of kinds) {
       for (const address of addresses) {
         const key = `${kind} ${address}`;
-        if (kind === 'udp') outcomes.set(key, sendQueries(address));
-        else if (kind === 'new') outcomes.set(key, askOnce(address));
-        else {
+        if (kind === 'udp') {
+          outcomes.set(key, sendQueries(address));
+        } else if (kind === 'new') {
+          outcomes.set(key, askOnce(address));
+        } else {
           const socket = open(address);
           if (!(await ask(socket, kind))) throw new Error(`The client "${key}" cannot connect: ${socket.errored}`);
           outcomes.set(key, useConnection(socket, kind));
         }
       }
+    }
   },
 
   /** Lets the clients end. From now on, a reset is too late for a client that needed one. */

@@ -81,8 +81,9 @@ async function saveRuns(history: GroupHistory, kind: GroupHarmKind, pairing: Pai
     return verdict.is === 'worse' && verdict.kind === kind;
   });
   const lines = [describeGroupHistory(shortest)];
-  for (const { name, playGroup } of [pairing.candidate, pairing.reference])
+  for (const { name, playGroup } of [pairing.candidate, pairing.reference]) {
     lines.push(`${name}: ${describeRuns(await playGroup(shortest))}`);
+  }
   writeFileSync(file, `${lines.join('\n')}\n`);
   return `${file} needs only: ${describeGroupHistory(shortest)}`;
 }

@@ -168,8 +168,9 @@ function sharedPart(occasion: Occasion): TimedFault[] {
 /** A port keeps its carrier and drops data, a switch is cut off, or one that reboots gives a carrier before it forwards. */
 function bondFault(occasion: Occasion): TimedFault[] {
   const { random, site, node, fromMs } = occasion;
-  if (site.bond?.kind === 'lacp' || chance(random, 0.4))
+  if (site.bond?.kind === 'lacp' || chance(random, 0.4)) {
     return onNode(occasion, `drop ${pick(random, ['both', 'in', 'out'])} ${node}.${pick(random, ['eth0', 'eth1'])}`);
+  }
   if (site.bond?.kind === 'mlag' || chance(random, 0.5)) return perhapsRepaired(occasion, 'trunk left-right');
   return [
     { text: 'switch-off right', fromMs, repairedMs: fromMs + 2000 },

@@ -118,7 +118,7 @@ export function judgePlays(comparison: Comparison, accepted: readonly TradeOffKi
     kinds.flatMap((kind) => excusedPeriods(comparison, kind));
   let kinds = [...accepted];
   const excused = excusedBy(kinds);
-  if (isWorse(comparison, excused))
+  if (isWorse(comparison, excused)) {
     return {
       is: 'worse',
       kind: mainHarm(comparison, excused),
@@ -126,6 +126,7 @@ export function judgePlays(comparison: Comparison, accepted: readonly TradeOffKi
       referenceMs: Math.round(downtimeMs(comparison.reference, [])),
       endsDown: endsDown(comparison, excused),
     };
+  }
   for (const kind of kinds.toReversed()) {
     const others = kinds.filter((other) => other !== kind);
     if (!isWorse(comparison, excusedBy(others))) kinds = others;

@@ -45,8 +45,9 @@ class StepObserver {
   async update(): Promise<void> {
     const now = await observe(this.#pair);
     if (!isDeepStrictEqual(now, this.latest)) this.changedAt = performance.now();
-    if (NODES.some((node) => !isDeepStrictEqual(now[node].virtualIps, this.#before[node].virtualIps)))
+    if (NODES.some((node) => !isDeepStrictEqual(now[node].virtualIps, this.#before[node].virtualIps))) {
       this.movedAfterMs ??= performance.now() - this.#startedAt;
+    }
     this.latest = now;
   }
 
@@ -89,17 +90,20 @@ function judge(
 ): Pick<Comparison, 'mismatches' | 'deliberate'> {
   const [mismatches, deliberate]: [string[], string[]] = [[], []];
   const holders = NODES.filter((node) => keepalived.latest[node].virtualIps.length > 0);
-  if (!isDeepStrictEqual(holders, step.holders))
+  if (!isDeepStrictEqual(holders, step.holders)) {
     mismatches.push(`keepalived serves on [${holders.join(', ')}] instead of [${step.holders.join(', ')}]`);
+  }
   for (const [software, { movedAfterMs }] of Object.entries({ keepalived, baton })) {
     if (movedAfterMs === null) continue;
     const difference = software === 'baton' ? step.batonSkipsWait : undefined;
     const isEarly = movedAfterMs < (step.notBeforeMs ?? 0);
-    if (isEarly !== (difference !== undefined))
+    if (isEarly !== (difference !== undefined)) {
       mismatches.push(
         `${software} moved a virtual IP too ${isEarly ? 'early' : 'late'}, after ${Math.round(movedAfterMs)} ms`,
       );
-    else if (difference !== undefined) deliberate.push(difference);
+    } else if (difference !== undefined) {
+      deliberate.push(difference);
+    }
   }
   if (keepalived.movedAfterMs === null && baton.movedAfterMs !== null) mismatches.push('only baton moved a virtual IP');
   for (const node of NODES) {
@@ -115,9 +119,11 @@ function judge(
       if (
         earlyWeights?.nodes.includes(node) &&
         isDeepStrictEqual(withoutFirstPriority(theirs), withoutFirstPriority(ours))
-      )
+      ) {
         deliberate.push(earlyWeights.heading);
-      else differ(group, theirs, ours);
+      } else {
+        differ(group, theirs, ours);
+      }
     }
   }
   return { mismatches, deliberate };
@@ -143,9 +149,11 @@ async function compareStep(step: Step, pairs: [Pair, Pair]): Promise<Pick<Compar
     const neededMs = verdict.mismatches.length > 0 ? GIVE_UP_MS : keepalived.hasMoved ? QUIET_MS : reactionMs;
     if (quietMs < neededMs) continue;
     // An address that baton's nftables rules block is on the node, but does not answer.
-    for (const text of NODES.flatMap((node) => baton.latest[node].virtualIps))
-      if (!(await pairs[1].answers(text.split('/')[0]!)))
+    for (const text of NODES.flatMap((node) => baton.latest[node].virtualIps)) {
+      if (!(await pairs[1].answers(text.split('/')[0]!))) {
         verdict.mismatches.push(`${text} does not answer under baton`);
+      }
+    }
     return verdict;
   }
 }

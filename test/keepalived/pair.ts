@@ -199,8 +199,9 @@ export class Pair {
   async destroy(): Promise<void> {
     for (const namespace of await labNamespaces(this.#prefix)) await removeNamespace(namespace);
     for (const node of NODES) await this.#end(node, 'SIGKILL');
-    for (const folder of [labDirectory(this.#prefix), this.#scripts])
+    for (const folder of [labDirectory(this.#prefix), this.#scripts]) {
       await rm(folder, { recursive: true, force: true });
+    }
   }
 
   #createBatond(node: NodeName): DaemonProcess {

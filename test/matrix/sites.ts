@@ -244,8 +244,9 @@ function clusterOf(site: Site): object {
   const packages: Record<string, object> = {
     vip: packageOn('alpha', programs ? { resources: [...resources, ...programs], exclusive: false } : { resources }),
   };
-  for (const { node, address } of furtherPackages(site))
+  for (const { node, address } of furtherPackages(site)) {
     packages[`${node}-vip`] = packageOn(node, { resources: [{ address, net: 'lan' }] });
+  }
   return {
     ...settings.cluster,
     ...(quorum === undefined && { quorum: 'none', onTargetLoss: 'keep' }),

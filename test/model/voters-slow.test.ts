@@ -29,13 +29,14 @@ async function verify(options: string[], optimization: string) {
 }
 
 describe.skipIf(!hasSpin)(`the Spin model of the voters ${hasSpin ? '' : '(needs spin)'}`, { timeout: 900_000 }, () => {
-  for (const { cluster, options, tags } of CLUSTERS)
+  for (const { cluster, options, tags } of CLUSTERS) {
     test(`has no violation with ${cluster}`, { tags }, async () => {
       const report = await verify(options, '-O2');
       expect(report).toContain('errors: 0');
       expect(report).not.toContain('Search not completed');
       expect(Number(/(\S+) states, stored/.exec(report)![1])).toBeGreaterThan(100_000);
     });
+  }
 
   test.each([
     { change: 'without the boot rule', option: 'NO_BOOT_RULE' },

@@ -26,8 +26,9 @@ test.skipIf(reason)(
     await lab.runUntil(lab.now() + 5000);
     await lab.injectFault(parseFault('flap alpha.eth0 1s 1s 8'));
     await lab.runUntil(lab.now() + 17_000);
-    for (const node of NODES)
+    for (const node of NODES) {
       expect((await lab.status(node))!.packages[0]).toMatchObject({ node: 'alpha', netsLossy: ['public'] });
+    }
     await waitUntil('the loss has ended', async () => (await lab.status('beta'))!.packages[0]!.netsLossy === undefined);
   },
 );

@@ -206,7 +206,7 @@ describe.each(MANAGERS)('network manager $name', (manager) => {
       await allHome();
     });
 
-    if (!keepsLinkUp)
+    if (!keepsLinkUp) {
       test(
         'the standby interfaces serve while the primaries are down, and the addresses return when the primaries come up',
         { tags: 'release' },
@@ -217,6 +217,7 @@ describe.each(MANAGERS)('network manager $name', (manager) => {
           await allHome();
         },
       );
+    }
 
     test('a reboot restores all addresses and routes', { tags: 'release' }, reboot);
 

@@ -117,8 +117,9 @@ function connectRemoteClient(lab: NamespacesLab): void {
     ]),
     `-n ${remote} route replace default via 10.99.0.1`,
     `-n ${remote} route replace default via fd99::1`,
-  ])
+  ]) {
     execFileSync('ip', command.split(' '));
+  }
 }
 
 const reason = kernelLabUnavailableReason(network({}));

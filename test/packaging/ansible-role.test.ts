@@ -26,10 +26,11 @@ test('the role uses exactly the variables that have a default', () => {
 });
 
 test('every task uses one module of ansible.builtin, and every task file is included', () => {
-  for (const task of tasks)
+  for (const task of tasks) {
     expect(Object.keys(task).filter((key) => key.includes('.'))).toEqual([
       expect.stringMatching(/^ansible\.builtin\./),
     ]);
+  }
   const included = tasks.flatMap(
     (task) => task['ansible.builtin.import_tasks'] ?? task['ansible.builtin.include_tasks'] ?? [],
   );

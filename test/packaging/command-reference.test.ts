@@ -20,8 +20,9 @@ test('the command reference names every command, alias, argument and flag', () =
     const section = sections.find((text) => text.startsWith(`${id.replaceAll(':', ' ')}\n`));
     for (const alias of aliases) expect(section).toContain(`\`baton ${alias.replaceAll(':', ' ')}\``);
     for (const name of Object.keys(args)) expect(section).toContain(`| \`${name.toUpperCase()}\``);
-    for (const { name, helpGroup } of Object.values(flags))
+    for (const { name, helpGroup } of Object.values(flags)) {
       expect(helpGroup ? written : section).toContain(`--${name}`);
+    }
   }
 });
 

@@ -37,7 +37,7 @@ function linkHeaders(folder: string): void {
   for (const name of ['uv.h', 'uv', 'openssl']) symlinkSync(join(prefix, 'include', name), join(folder, name));
 }
 
-for (const { platform, compiler, emulator } of PLATFORMS)
+for (const { platform, compiler, emulator } of PLATFORMS) {
   describe.skipIf(!has(compiler))(`the C code on ${platform} (needs ${compiler})`, { timeout: 120_000 }, () => {
     let folder: string;
     beforeAll(() => {
@@ -74,3 +74,4 @@ for (const { platform, compiler, emulator } of PLATFORMS)
       expect(readFileSync(join(folder, 'output'), 'utf8')).toBe('ran\n');
     });
   });
+}

@@ -134,10 +134,11 @@ async function checkCell(cell: Cell): Promise<void> {
 }
 
 describe.skipIf(lacks !== null)(`six hosts on three switches (${lacks ?? 'root'})`, { timeout: 240_000 }, () => {
-  for (const cell of CELLS)
+  for (const cell of CELLS) {
     test(`${cell.title} is named everywhere`, IN_CI.includes(cell.title) ? {} : { tags: 'release' }, () =>
       checkCell(cell),
     );
+  }
 
   test('a router that limits pings raises no alarm', { tags: 'release' }, async () => {
     const lab = await startMonitor();

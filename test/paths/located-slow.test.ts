@@ -48,8 +48,9 @@ async function checkCell(cell: Cell): Promise<void> {
     await lab.runUntil(lab.now() + 1000);
     for (const host of HOSTS) {
       const faults = await faultsOn(lab, host);
-      for (const parts of partsNamed(faults))
+      for (const parts of partsNamed(faults)) {
         if (parts !== null) expect(parts, `${host} at ${lab.now()} ms: ${JSON.stringify(faults)}`).toContain(cell.part);
+      }
     }
   }
   const seen = { faults: await faultsOn(lab, OBSERVER), problems: await problemsOn(lab, OBSERVER) };
@@ -58,12 +59,13 @@ async function checkCell(cell: Cell): Promise<void> {
   expect(/class="culprit".*/s.exec(regions.drawing)?.[0]).toMatch(cell.culprit);
 }
 
-for (const cell of CELLS)
+for (const cell of CELLS) {
   test(
     `S26: ${cell.title} is named within 30 s, and no node blames another part`,
     { ...(cell.state === 'lossy' && { tags: 'release' }) },
     () => checkCell(cell),
   );
+}
 
 test.each([
   [1, ['delay 40ms middle-right']],
@@ -94,9 +96,11 @@ test('the event log and the history of every node keep a cut trunk after its rep
   const sampleFor = async (ms: number): Promise<void> => {
     for (const end = lab.now() + ms; lab.now() < end;) {
       await lab.runUntil(lab.now() + SAMPLE_EACH_MS);
-      for (const [host, sampler] of samplers)
-        for (const { from, to, point } of sampler.sample((await lab.status(host))!, lab.now()))
+      for (const [host, sampler] of samplers) {
+        for (const { from, to, point } of sampler.sample((await lab.status(host))!, lab.now())) {
           if (point.lossRatio > 0) lossy.add(`${host}: ${from} ${to}`);
+        }
+      }
     }
   };
   await sampleFor(SAMPLE_EACH_MS);

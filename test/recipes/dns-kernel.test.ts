@@ -107,7 +107,7 @@ describe.skipIf(reason !== null)(`the DNS recipe ${reason ?? ''}`, () => {
       await pair.queryDuring(() => pair.waitUntilReady());
     });
 
-    if (server === 'dnsmasq')
+    if (server === 'dnsmasq') {
       test('a client in another subnet is answered only with the interface line', async () => {
         const [active] = await pair.waitUntilReady();
         const { lan } = pair.site;
@@ -124,6 +124,7 @@ describe.skipIf(reason !== null)(`the DNS recipe ${reason ?? ''}`, () => {
         expect(String(spawnSync('ip', dig).stdout)).toContain('timed out');
         await active.runAsync('baton package reset-failed dns');
       });
+    }
 
     test('without drain, a planned move loses queries', async () => {
       const [active] = await pair.waitUntilReady();

@@ -84,12 +84,14 @@ export class DnsPair {
       await node.runAsync(this.#program === 'baton' ? 'dpkg -i /srv/shared/baton_*.deb' : 'apt install keepalived');
     }
     await this.followSection(DNS_SERVERS[this.#server].section);
-    if (this.#program === 'baton') await this.followSection('Starting baton');
-    else
+    if (this.#program === 'baton') {
+      await this.followSection('Starting baton');
+    } else {
       for (const [i, node] of this.nodes.entries()) {
         const text = keepalivedFile(i + 1, `/bin/systemctl --quiet is-active ${this.#server}`);
         await node.runAsync(`echo '${text}' > /etc/keepalived/keepalived.conf; systemctl restart keepalived`);
       }
+    }
     await this.waitUntilReady();
   }
 
@@ -131,8 +133,9 @@ export class DnsPair {
       this.#program === 'baton'
         ? 'baton status --check'
         : `systemctl is-active keepalived && systemctl is-active ${this.#server}`;
-    for (const node of this.nodes)
+    for (const node of this.nodes) {
       await waitUntil(`${node.name} is ready`, async () => (await node.tryAsync(isReady)).ok || sleep(500));
+    }
     const isActive = (node: DebianMachine): boolean => node.run('ip -o address').includes(` ${VIRTUAL_IPS.ipv6}/`);
     await waitUntil('one node has the addresses', () => isActive(alpha) !== isActive(beta));
     return isActive(alpha) ? [alpha, beta] : [beta, alpha];

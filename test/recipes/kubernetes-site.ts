@@ -42,8 +42,9 @@ export class KubernetesSite {
   async followRecipe(): Promise<string[]> {
     const page = readFileSync(new URL('docs/recipes/kubernetes.md', packageRoot()), 'utf8');
     const outputs: string[] = [];
-    for (const [, host, line] of page.matchAll(/# On (\w+)\n +(baton .*)/g))
+    for (const [, host, line] of page.matchAll(/# On (\w+)\n +(baton .*)/g)) {
       outputs.push(await this.servers.succeed(host as Host, line!));
+    }
     return outputs;
   }
 
@@ -57,8 +58,9 @@ export class KubernetesSite {
       `certs apiserver-kubelet-client ${common}`,
       'certs sa',
       `kubeconfig super-admin --kubeconfig-dir ${this.#pki} ${common} ${endpoint}`,
-    ])
+    ]) {
       await this.servers.succeed('alpha', `${this.#bin}/kubeadm init phase ${phase} --cert-dir ${this.#pki}`);
+    }
     const data = join(this.servers.folder, 'etcd');
     const urls = ['--listen-client-urls', ETCD, '--advertise-client-urls', ETCD];
     this.#start(this.servers.lan.name, 'etcd', '--data-dir', data, ...urls);

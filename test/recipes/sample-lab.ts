@@ -59,10 +59,11 @@ export class SampleLab extends NamespacesLab {
 
   /** Waits until `baton status --check` finds no problem on any of these nodes. */
   async waitUntilHealthy(nodes: readonly string[]): Promise<void> {
-    for (const node of nodes)
+    for (const node of nodes) {
       await vi.waitFor(async () => {
         const { code, stderr } = await this.runCommand(node, ['status', '--check']);
         expect(code, stderr).toBe(0);
       }, PATIENCE);
+    }
   }
 }

@@ -22,7 +22,7 @@ const RELEASES = [
 ] as const;
 const DAEMONS: RoutingDaemon[] = ['bird', 'frr'];
 
-for (const [release, root] of RELEASES)
+for (const [release, root] of RELEASES) {
   test.skipIf(reason !== null)(
     `on ${release}, virtual IPs from a node's own subnet move between FRR and BIRD (needs root) ${reason ?? ''}`,
     { tags: release === 'Debian 12' ? [] : ['release'], timeout: 600_000 },
@@ -63,6 +63,7 @@ for (const [release, root] of RELEASES)
       expect(await runOrThrow('ip', ['-n', lab.namespaceOf('beta'), 'address'])).toContain(ADDRESSES_IN_SUBNET[0]);
     },
   );
+}
 
 test.skipIf(reason !== null).for(RELEASES.flatMap(([name, root]) => DAEMONS.map((it) => [it, name, root] as const)))(
   `with %s on %s, the best route follows the active node, and only that node answers (needs root) ${reason ?? ''}`,
@@ -91,8 +92,9 @@ test.skipIf(reason !== null).for(RELEASES.flatMap(([name, root]) => DAEMONS.map(
 
     await succeeds(first, 'package', 'move', 'web', '--to', second);
     await servedBy(second);
-    for (const family of ['-4', '-6'])
+    for (const family of ['-4', '-6']) {
       expect(await ip(first, family, 'route')).not.toMatch(/192\.0\.2\.100|2001:db8::100/);
+    }
 
     // The route moves although the hung node still has the addresses, which last for at least 20 s.
     lab.daemons[second].signal('SIGSTOP');

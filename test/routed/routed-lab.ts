@@ -119,8 +119,9 @@ export class RoutedLab {
         `route add default via 10.0.${i}.2 table ${i}`,
         `route add default via fd00:${i}::2 table ${i}`,
       ]);
-      for (const family of ['-4', '-6'])
+      for (const family of ['-4', '-6']) {
         await runOrThrow('ip', ['-n', router, family, 'rule', 'add', 'iif', from, 'table', `${i}`]);
+      }
     }
   }
 
@@ -199,8 +200,9 @@ export class RoutedLab {
   /** Starts pinging every virtual IP once per millisecond, along the best route and directly to each node. */
   async startPinging(addresses: readonly string[] = VIRTUAL_IPS): Promise<void> {
     const [program, words] = [await compileProber(), addresses.flatMap((address) => ['ping', address])];
-    for (const host of PINGING_HOSTS)
+    for (const host of PINGING_HOSTS) {
       this.#probers.set(host, await NetworkProbeProcess.start(program, this.namespaceOf(host), host, words));
+    }
   }
 
   /** Returns the node to which the router sends all of these addresses, or null if there is no such node. */

@@ -49,8 +49,9 @@ export async function startRoutingDaemon(
       PATIENCE,
     );
   };
-  if (daemon === 'bird')
+  if (daemon === 'bird') {
     return start('bird.ctl', ...programIn(root, '/usr/sbin/bird'), '-f', '-c', at('config'), '-s', at('bird.ctl'));
+  }
   await runOrThrow('chown', ['frr:frr', folder]);
   // A killed FRR daemon would leave files in these folders, so each gets its own.
   const withOwnTmp = [
@@ -60,7 +61,7 @@ export async function startRoutingDaemon(
     'sh',
   ];
   const options = ['-f', '/dev/null', '-P', '0', '--vty_socket', folder, '-z', at('zserv.api')];
-  for (const name of ['zebra', 'bgpd'])
+  for (const name of ['zebra', 'bgpd']) {
     await start(
       `${name}.vty`,
       ...withOwnTmp,
@@ -69,6 +70,7 @@ export async function startRoutingDaemon(
       '-i',
       at(`${name}.pid`),
     );
+  }
   await runOrThrow('ip', [
     'netns',
     'exec',

@@ -7,7 +7,8 @@ import { expectToPassInSimulator } from './shipped-scenarios.js';
 
 const folder = fileURLToPath(new URL('shortcuts/', import.meta.url));
 
-for (const scenario of readdirSync(folder).map((name) => loadScenario(folder + name)))
+for (const scenario of readdirSync(folder).map((name) => loadScenario(folder + name))) {
   test(`S23: ${scenario.title}`, async () => {
     await expectToPassInSimulator(scenario);
   });
+}

@@ -71,10 +71,11 @@ it(
     const random = seededRandom(ROTATIONS);
     const steps = Array.from({ length: ROTATIONS }, (_, i) => rotation(FIRST_AT_MS + i * EACH_MS, random)).flat();
     const rotated = await run(steps);
-    for (const node of NODES)
+    for (const node of NODES) {
       expect(rotated.keys.filter((line) => line.includes(` ${node} keys `) && line.includes('given-up'))).toHaveLength(
         ROTATIONS,
       );
+    }
     expect(rotated.journal.filter((line) => / placed /.test(line))).toHaveLength(1);
     expect(rotated.journal.filter((line) => /package-moved|peer-health .* lost/.test(line))).toEqual([]);
     const control = await run([]);

@@ -48,8 +48,9 @@ async function failuresOf(scenario: Scenario): Promise<string[]> {
 }
 
 const reason = whyReleasesUnavailable();
-if (reason !== null) test.skip(`the scenarios of the releases pass ${reason}`);
-else {
+if (reason !== null) {
+  test.skip(`the scenarios of the releases pass ${reason}`);
+} else {
   const listed = listedDifferences();
   const scenarios = distinctScenarios();
 

@@ -11,7 +11,9 @@ const SCENARIOS = {
   'changes on a running host': ['file-moves-address', 'nic-renamed'],
 };
 
-for (const [area, names] of Object.entries(SCENARIOS))
-  for (const name of names)
+for (const [area, names] of Object.entries(SCENARIOS)) {
+  for (const name of names) {
     test(`${area}: the scenario ${name} passes with real daemons`, (context) =>
       expectToPassOnKernel(loadScenario(name), context));
+  }
+}

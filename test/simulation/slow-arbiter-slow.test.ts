@@ -56,7 +56,7 @@ it.each<[Kind, number]>([
 ])(
   'A9, A10: the survivor keeps its address if %s takes %i ms, whether or not it was the coordinator',
   async (kind, ms) => {
-    for (const seed of SEEDS)
+    for (const seed of SEEDS) {
       for (const [survivor, lost] of [['alpha', 'beta'] as const, ['beta', 'alpha'] as const]) {
         const { failures } = await run(kind, seed, survivor, 10, [
           `{ at: 3s, fault: arbiter-slow ${ms}ms }`,
@@ -65,6 +65,7 @@ it.each<[Kind, number]>([
         ]);
         expect(failures, `seed ${seed}, survivor ${survivor}`).toEqual([]);
       }
+    }
   },
   60_000 * SEEDS.length,
 );

@@ -85,8 +85,9 @@ function incidentViolations(outages: readonly Outage[], { notifications }: SoakS
       const outage = `the outage of ${service} from ${seconds(from)} s to ${seconds(to)} s`;
       // An outage that follows the previous one at once continues its incident.
       const last = own.findLast(({ at }) => at < to - STOP_MS);
-      if (last?.state !== 'raised' || !own.some(({ at, state }) => state === 'raised' && at < from + PAGED_WITHIN_MS))
+      if (last?.state !== 'raised' || !own.some(({ at, state }) => state === 'raised' && at < from + PAGED_WITHIN_MS)) {
         return `${outage} had no open message`;
+      }
       const isContinued = outages.some(
         (it) => it.service === service && it.from > to && it.from < to + RESOLVED_WITHIN_MS,
       );

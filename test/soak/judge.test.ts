@@ -130,8 +130,9 @@ test('the soak test derives outages and acknowledged database rows from its clie
   const recorder = new SoakRecorder();
   const { history } = recorder;
   history.faults.push(fault(2.5, 'node'));
-  for (const [id, node] of [null, 'alpha', 'alpha', null, null, 'beta', 'alpha', null].entries())
+  for (const [id, node] of [null, 'alpha', 'alpha', null, null, 'beta', 'alpha', null].entries()) {
     recorder.addProbe({ service: 'postgresql', id, at: id * 1000, node });
+  }
   expect(recorder.unavailable(0)).toContain('postgresql');
   recorder.finish(9000);
   expect(history.acknowledged.map(({ id }) => id)).toEqual([1, 2, 5, 6]);

@@ -131,12 +131,14 @@ const describe = (fault: InjectedFault | undefined): string =>
 function outageViolations({ service, from, to, nodeBefore, nodeAfter, fault, bound }: JudgedOutage): string[] {
   if (nodeAfter === null) return [`${service} did not come back ${describe(fault)}`];
   const violations: string[] = [];
-  if (to - from > outageLimitMs(bound))
+  if (to - from > outageLimitMs(bound)) {
     violations.push(
       `${service} was down for ${seconds(to - from)} s ${describe(fault)}; the limit is ${seconds(outageLimitMs(bound))} s`,
     );
-  if (nodeAfter !== nodeBefore && classFor(service, fault) === 'routine')
+  }
+  if (nodeAfter !== nodeBefore && classFor(service, fault) === 'routine') {
     violations.push(`${service} moved to ${nodeAfter} ${describe(fault)}, although it had not failed`);
+  }
   return violations;
 }
 

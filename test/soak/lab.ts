@@ -59,8 +59,9 @@ export class SoakLab {
       const image = join(this.#folder, `${name}.img`);
       writeFileSync(image, '');
       truncateSync(image, bytes);
-      for (const { disks } of this.machines)
+      for (const { disks } of this.machines) {
         disks.set(name, execFileSync('losetup', ['--find', '--show', image], { encoding: 'utf8' }).trim());
+      }
     }
   }
 
@@ -105,15 +106,17 @@ export class SoakLab {
     if (init === null) return;
     const control = await Control.connect(`/proc/${init}/root/run/baton`);
     const { status } = await control.status().finally(() => control.close());
-    for (const { name, state } of serviceStates(status))
+    for (const { name, state } of serviceStates(status)) {
       this.recorder.statements.verdicts.push({ at: status.now - this.#zero, node, package: name, state });
+    }
   }
 
   /** Clears the failures as an operator would, waits for the recovery notifications, and reads each node's report. */
   async endComparison(): Promise<void> {
     const { statements } = this.recorder;
-    for (const name of Object.values(SERVICE_PACKAGES))
+    for (const name of Object.values(SERVICE_PACKAGES)) {
       await this.site.alpha.tryAsync(`baton package reset-failed ${name}`);
+    }
     const deadline = this.now() + RECOVERY_MS;
     do await sleep(SETTLE_MS);
     while (unresolvedNotifications(statements).length > 0 && this.now() < deadline);
@@ -158,8 +161,9 @@ export class SoakLab {
       const nodes = down().length > 0 ? [] : await Promise.all(this.machines.map((it) => this.#nodeProblem(it)));
       const problems = [...down(), ...nodes.filter((problem) => problem !== null)];
       if (problems.length === 0) return;
-      if (this.now() > deadline)
+      if (this.now() > deadline) {
         throw new Error(`the cluster did not recover within ${RECOVERY_MS / 1000} s: ${problems.join('; ')}`);
+      }
     }
   }
 

@@ -20,8 +20,9 @@ function discardUnwrittenData(machine: DebianMachine): void {
   const directory = openSync(path, 'r');
   try {
     // Comparing the device numbers guarantees that no other file system is ever shut down.
-    if (fstatSync(directory).dev === statSync(machine.disks.get('shared')!).rdev)
+    if (fstatSync(directory).dev === statSync(machine.disks.get('shared')!).rdev) {
       execFileSync('perl', ['-e', SHUT_DOWN_EXT4], { stdio: [directory, 'ignore', 'inherit'] });
+    }
   } finally {
     closeSync(directory);
   }

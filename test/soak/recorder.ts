@@ -24,8 +24,9 @@ export class SoakRecorder {
       this.failedRequests[service]++;
       return;
     }
-    if (last && (last.hasFailedSince || last.node !== node))
+    if (last && (last.hasFailedSince || last.node !== node)) {
       this.history.outages.push({ service, from: last.at, to: at, nodeBefore: last.node, nodeAfter: node });
+    }
     if (service === 'postgresql') this.history.acknowledged.push({ id, node });
     this.#last.set(service, { at, node, hasFailedSince: false });
   }
@@ -45,8 +46,10 @@ export class SoakRecorder {
 
   /** Records the outages that have not ended. */
   finish(at: number): void {
-    for (const [service, last] of this.#last)
-      if (last.hasFailedSince)
+    for (const [service, last] of this.#last) {
+      if (last.hasFailedSince) {
         this.history.outages.push({ service, from: last.at, to: at, nodeBefore: last.node, nodeAfter: null });
+      }
+    }
   }
 }

@@ -38,21 +38,23 @@ async function injectFault(lab: SoakLab, name: string, random: Random): Promise<
   const detail = await inject({ machine, power: lab.supplies.get(node)!, random });
   if (detail) log(`  ${detail}`);
   await lab.recover();
-  for (const outage of judgeSoakRun(history).outages)
+  for (const outage of judgeSoakRun(history).outages) {
     if (outage.fault === injected) log(`  outage of ${outage.service}: ${outageText(outage)}`);
+  }
 }
 
 /** Each round injects every selected fault once, in random order. */
 async function injectFaults(lab: SoakLab, { minutes, seed, faults }: SoakOptions): Promise<void> {
   const random = new Random(seed);
   const end = lab.now() + minutes * 60_000;
-  for (;;)
+  for (;;) {
     for (const name of shuffled(random, faults)) {
       await sleep(random.unit() * 5000);
       await lab.recover();
       if (lab.now() >= end) return;
       await injectFault(lab, name, random);
     }
+  }
 }
 
 /** Returns whether the run has passed. */
@@ -94,8 +96,9 @@ async function soak(lab: SoakLab, options: SoakOptions): Promise<boolean> {
 
 async function main(): Promise<void> {
   const options = parseOptions(process.argv.slice(2));
-  if (!asRoot || !hasSystemd)
+  if (!asRoot || !hasSystemd) {
     throw new PackagingError('this test needs root with the right to create namespaces, systemd, and cgroup2');
+  }
   requireTools({ mmdebstrap: 'mmdebstrap', losetup: 'mount', perl: 'perl-base', ip: 'iproute2' });
   const folder = createTempDirectory('soak');
   let lab: SoakLab | undefined;

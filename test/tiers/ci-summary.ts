@@ -17,8 +17,9 @@ function resultsOf(name: string, exitCode: number): TestResults {
     ? readTestResults(report, 'untagged')
     : { passed: exitCode === 0 ? 1 : 0, failures: [], skips: [], files: [] };
   // A suite can fail without a failed test, after a timeout or an unhandled error.
-  if (exitCode !== 0 && results.failures.length === 0)
+  if (exitCode !== 0 && results.failures.length === 0) {
     results.failures.push([`${name} (exit code ${exitCode})`, ...linesOf(`${name}.log`).slice(-40)].join('\n'));
+  }
   return results;
 }
 

@@ -41,8 +41,9 @@ beforeEach(async () => {
   repository = directoryForTest('repository');
   results = directoryForTest('results');
   git('init', '--quiet');
-  for (const path of ['README.md', 'docs/samples/dns.yaml', 'src/node.ts', 'test/a.test.ts', 'test/b.test.ts'])
+  for (const path of ['README.md', 'docs/samples/dns.yaml', 'src/node.ts', 'test/a.test.ts', 'test/b.test.ts']) {
     write(path, 'first');
+  }
   await stepsAfterCommit();
 });
 

@@ -76,8 +76,9 @@ test('the time since the last log entry counts as known only if the running daem
   const daemon = (status: object, uptimeMs = 100_000) =>
     ({ uptimeMs, status: { node: 'alpha', now: 100_000, alarms: [], ...status } }) as unknown as DaemonStatus;
   expect(isUptimeLogCurrent(daemon({}), SERVED)).toBe(true);
-  for (const other of [daemon({ node: 'beta' }), daemon({}, 1000), daemon({ alarms: [{ what: 'state-directory' }] })])
+  for (const other of [daemon({ node: 'beta' }), daemon({}, 1000), daemon({ alarms: [{ what: 'state-directory' }] })]) {
     expect(isUptimeLogCurrent(other, SERVED)).toBe(false);
+  }
 });
 
 test('a package that was removed from the configuration before the report period is not listed', () => {

@@ -29,7 +29,7 @@ function downtimes(...histories: [History, History]): number[] {
     const exchange = new UptimeExchange({ peers, send, store: (entry) => log.push({ ...entry, ...stamp(node) }) });
     return { node, log, exchange, history: histories[i]! };
   });
-  for (; now < END_MS; now += 250)
+  for (; now < END_MS; now += 250) {
     for (const { node, log, exchange, history } of nodes) {
       const peer = history[now / 1000];
       const state = peer ? ({ to: 'served', peer } as const) : ({ to: 'down' } as const);
@@ -44,6 +44,7 @@ function downtimes(...histories: [History, History]): number[] {
       if (peer !== undefined) log.push({ ...entry, ...stamp(node) });
       exchange.observeStep(now, peer === undefined ? [] : [entry]);
     }
+  }
   expect(lastSentAt, 'the exchange never came to rest').toBeLessThan(70_000);
   return nodes.map(
     ({ node, log }) =>

@@ -163,8 +163,9 @@ test('every node counts the time for which a lock keeps the network on a failed 
   expect((await cluster.lab.runCommand('alpha', ['link', 'lock', 'eth0'])).code).toBe(0);
   await cluster.lab.injectFault(fault);
   await cluster.pass(6000, false);
-  for (const node of NODES)
+  for (const node of NODES) {
     expect(await verdict(cluster, node)).toMatchObject({ state: 'down', cause: 'network', node: 'alpha' });
+  }
   await cluster.lab.runCommand('alpha', ['link', 'unlock', 'eth0']);
   await cluster.pass(3000, false);
   for (const node of NODES) {

@@ -24,7 +24,7 @@ test.each([
   expect(await cluster.finish(drill)).toMatchObject({ verdict: 'passed', legs: [{ outageMs: 0 }, { outageMs: 0 }] });
   await cluster.pass(2500, false);
   expect(cluster.gaps()).toEqual([]);
-  for (const node of NODES)
+  for (const node of NODES) {
     expect(cluster.report(node).packages[0]).toMatchObject({
       outages: [],
       moves: [
@@ -32,6 +32,7 @@ test.each([
         { from: 'beta', to: 'alpha' },
       ],
     });
+  }
 });
 
 test('a drained package counts as up while its programs start on the destination node', async () => {
@@ -42,8 +43,9 @@ test('a drained package counts as up while its programs start on the destination
   expect(cluster.lab.currentOwner(WEB_ADDRESS)).toBe('alpha');
   for (const node of NODES) expect(serviceStates((await cluster.lab.status(node))!)).toMatchObject([{ state: 'up' }]);
   await cluster.pass(2500, false);
-  for (const node of NODES)
+  for (const node of NODES) {
     expect(cluster.report(node).packages[0]).toMatchObject({ outages: [], moves: [{ to: 'beta' }] });
+  }
 });
 
 test('an outage is reported if the source node dies before the destination node is ready', async () => {

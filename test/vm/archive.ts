@@ -52,8 +52,9 @@ export function writeCpioArchive(target: string, entries: ReadonlyMap<string, Cp
   const out = openSync(target, 'w');
   try {
     let inode = 1;
-    for (const folder of foldersAbove(entries.keys()))
+    for (const folder of foldersAbove(entries.keys())) {
       if (!entries.has(folder)) writeSync(out, encode(folder, { folder: true }, inode++));
+    }
     for (const [path, entry] of entries) writeSync(out, encode(path, entry, inode++));
     writeSync(out, encodeCpioEntry(TRAILER, 0, Buffer.alloc(0), 0));
   } finally {

@@ -36,8 +36,9 @@ export function buildArm64Image(target: string, kernel: GuestKernel, deb: string
   for (const folder of ['etc', 'usr']) image.tree(folder, join(system, folder), (name) => UNUSED.includes(name));
   for (const folder of ['DEBIAN', 'usr/bin', HOME]) image.tree(folder, join(unpacked, folder));
   image.modules(kernel, MODULES, 'usr');
-  for (const path of TEST_FILES)
+  for (const path of TEST_FILES) {
     image.file(`${HOME}/dist/test/${path}`, fileURLToPath(new URL(`dist/test/${path}`, packageRoot())));
+  }
   image.link('baton', HOME);
   image.link('var/run', '../run');
   image.link('usr/bin/modprobe', 'kmod');

@@ -86,8 +86,9 @@ function report(
     const kernel = event === undefined ? 'none came' : `came after ${(event - at).toFixed(0)} ms`;
     fixture.report(`carrier lost: batond knew after ${(known[i]! - at).toFixed(0)} ms; the kernel's event: ${kernel}`);
   }
-  for (const [i, at] of losses.entries())
+  for (const [i, at] of losses.entries()) {
     assertThat(known[i]! - at <= KNOWN_WITHIN_MS, `batond knew only after ${(known[i]! - at).toFixed(0)} ms`);
+  }
 }
 
 export const CARRIER_CASE: VmCase = {

@@ -21,8 +21,9 @@ const boot: VmCase = {
     fixture.report(
       `ready after ${((performance.now() - from) / 1000).toFixed(1)} s, its own clock ${machine.readyAfterS} s`,
     );
-    for (const kind of ['bond', 'team', 'veth', 'bridge', 'vrf table 9'])
+    for (const kind of ['bond', 'team', 'veth', 'bridge', 'vrf table 9']) {
       await machine.runOrThrow(`ip link add a0 type ${kind} && ip link del a0`);
+    }
     await machine.runOrThrow(
       'ip link add d0 type dummy && ip link add link d0 name d0.7 type vlan id 7 && ip link add link d0 name m0 type macvlan && ip link del d0',
     );

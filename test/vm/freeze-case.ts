@@ -150,8 +150,9 @@ async function run(fixture: VmFixture): Promise<void> {
 async function untilMoved(beta: DaemonProcess, alpha: VirtualMachine): Promise<string> {
   const move = () => beta.runCommand(['package', 'move', 'web', '--to', 'alpha']);
   let last!: CommandResult;
-  if (await poll(async () => (last = await move()).code === 0, { withinMs: HOLDER_WITHIN_MS, everyMs: 5000 }))
+  if (await poll(async () => (last = await move()).code === 0, { withinMs: HOLDER_WITHIN_MS, everyMs: 5000 })) {
     return last.stdout.trim();
+  }
   const { text } = await alpha.run('cat /proc/loadavg; tail -n 30 /tmp/batond.log');
   throw new Error(`web cannot be moved to alpha: ${last.stderr}\nThe load and the log of alpha:\n${text}`);
 }

@@ -74,8 +74,9 @@ function bootDebian(fixture: VmFixture): Promise<VirtualMachine> {
   files.text('etc/baton/cluster.key', 'ba'.repeat(32), 0o600);
   files.text('etc/alpha.conf', keepalivedFile(150));
   files.text('etc/beta.conf', keepalivedFile(100));
-  for (const [name, script] of Object.entries({ start: START, 'count-records': COUNT_RECORDS, pressure: PRESSURE }))
+  for (const [name, script] of Object.entries({ start: START, 'count-records': COUNT_RECORDS, pressure: PRESSURE })) {
     files.text(`usr/local/bin/${name}`, `#!/bin/bash -e\n${script}\n`, 0o755);
+  }
   writeInitramfs(path('debian.cpio'), kernel, files);
   const root = rootDisk(debianRoot('bookworm', ['udev', 'kmod', 'procps', 'auditd', 'keepalived']), kernel);
   execFileSync('cp', ['--sparse=always', root, path('root.img')]);

@@ -143,19 +143,21 @@ function productionPackages(root: string): string[] {
 
 export function addBaton(image: Image): void {
   const root = fileURLToPath(packageRoot()).replace(/\/$/, '');
-  for (const folder of ['bin', 'scenarios', 'drivers/namespaces/prober'])
+  for (const folder of ['bin', 'scenarios', 'drivers/namespaces/prober']) {
     image.tree(`baton/${folder}`, join(root, folder));
+  }
   for (const name of ['package.json', 'oclif.manifest.json']) image.file(`baton/${name}`, join(root, name));
   image.tree('baton/dist', join(root, 'dist'), (name) => name.endsWith('.map') || name.endsWith('.tsbuildinfo'));
   image.tree('baton/build', join(root, 'build'), (name) => name.startsWith('obj.') || name === '.deps');
   image.file('baton/src/config/reference.yaml', join(root, 'src/config/reference.yaml'));
   const expected = EXPECT.map((name) => join(root, 'node_modules', name)).filter(existsSync);
-  for (const path of [...productionPackages(root), ...expected])
+  for (const path of [...productionPackages(root), ...expected]) {
     image.tree(
       `baton/${relative(root, path)}`,
       path,
       (name) => name === 'node_modules' || /\.([cm]?ts|map|md)$/.test(name),
     );
+  }
   addTests(image, root);
 }
 
@@ -165,8 +167,9 @@ function addTests(image: Image, root: string): void {
   image.file('baton/node_modules/vitest/index.js', join(guest, 'vitest.js'));
   image.text('baton/node_modules/vitest/package.json', '{ "name": "vitest", "type": "module", "main": "index.js" }');
   image.file('baton/tests.js', join(guest, 'tests.js'));
-  for (const name of ['datagrams.js', 'relay-traffic.js'])
+  for (const name of ['datagrams.js', 'relay-traffic.js']) {
     image.file(`baton/dist/test/drivers/linux/inside/${name}`, join(root, 'test/drivers/linux/inside', name));
+  }
 }
 
 function addPrograms(image: Image, tools: string): void {

@@ -36,8 +36,9 @@ export interface GuestKernel {
 /** Returns the path of a program of this host, or throws an error that says how to install it. */
 export function hostProgram(name: string): string {
   const found = ['/usr/sbin', '/usr/bin', '/sbin', '/bin'].map((folder) => join(folder, name)).find(existsSync);
-  if (found === undefined)
+  if (found === undefined) {
     throw new Error(`The virtual machine tests need ${name}. On Debian, run: node bin/setup.mjs --kernel-tests`);
+  }
   return found;
 }
 
@@ -89,8 +90,9 @@ function openSuite(suite: string, scratch: string, architecture = 'amd64'): stri
 
 function unpack(aptOptions: readonly string[], packages: readonly string[], root: string, scratch: string): void {
   output('apt-get', [...aptOptions, 'download', ...packages], scratch);
-  for (const file of readdirSync(scratch).filter((name) => name.endsWith('.deb')))
+  for (const file of readdirSync(scratch).filter((name) => name.endsWith('.deb'))) {
     output('dpkg-deb', ['-x', join(scratch, file), root]);
+  }
 }
 
 const digestOf = (text: string): string => createHash('sha256').update(text).digest('hex').slice(0, 8);

@@ -159,8 +159,9 @@ async function vlanOnBond(fixture: VmFixture): Promise<void> {
       'ip netns add client; ip link set eth3 netns client; ip -n client link set eth3 up',
       'ip -n client link add link eth3 name eth3.7 type vlan id 7; ip -n client link set eth3.7 up',
       'ip -n client address add 10.77.0.254/24 dev eth3.7',
-    ])
+    ]) {
       await machine.runOrThrow(line);
+    }
     const daemon = await GuestDaemon.start(machine, 'alpha', clusterOf('bond0.7', 'eth2.7'));
     const answers = 'ip netns exec client ping -c 20 -i 0.1 -W 1 10.77.0.1 | tail -3';
     let mark = await daemon.mark();

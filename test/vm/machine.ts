@@ -93,11 +93,12 @@ export class VirtualMachine {
     });
     const console = createWriteStream(join(folder, `${name}.console`));
     let consoleTail = '';
-    for (const stream of [child.stdout, child.stderr])
+    for (const stream of [child.stdout, child.stderr]) {
       stream.setEncoding('utf8').on('data', (text: string) => {
         consoleTail = (consoleTail + text).slice(-4000);
         console.write(text);
       });
+    }
     child.on('error', (error) => (consoleTail += error.message));
     try {
       const socket = await connect(port, child);
@@ -135,8 +136,9 @@ export class VirtualMachine {
       const end = END.exec(this.#output);
       if (end) return { code: Number(end[1]), text: this.#output.slice(0, end.index).replaceAll('\r\n', '\n') };
       if (!this.isOn) throw new Error(`${this.name} is gone`);
-      if (performance.now() > until)
+      if (performance.now() > until) {
         throw new Error(`${this.name}: no end of "${command}" within ${withinMs / 1000} s; so far:\n${this.#output}`);
+      }
       await once(this.#port, 'data', { signal: AbortSignal.timeout(1000) }).catch(() => {});
     }
   }

@@ -31,8 +31,9 @@ async function main(names: readonly string[]): Promise<number> {
     return 2;
   }
   let exitCode = 0;
-  for (const one of VM_CASES.filter(({ name }) => names.length === 0 || names.includes(name)))
+  for (const one of VM_CASES.filter(({ name }) => names.length === 0 || names.includes(name))) {
     if (!(await passes(one))) exitCode = 1;
+  }
   return exitCode;
 }
 

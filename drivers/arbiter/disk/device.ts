@@ -47,11 +47,13 @@ export class DirectIoDevice {
     this.#fd = attempt(path, () => openSync(path, O_RDWR | O_DIRECT | O_DSYNC | (exclusive ? O_EXCL : 0)));
     this.#opened = fstatSync(this.#fd);
     this.isBlockDevice = this.#opened.isBlockDevice();
-    if (!this.isBlockDevice && !this.#opened.isFile())
+    if (!this.isBlockDevice && !this.#opened.isFile()) {
       this.#refuse('the path is neither a block device nor a regular file');
+    }
     const logical = this.isBlockDevice ? attempt(path, () => readBlockDeviceSizes(this.#fd)).logical : BLOCK_BYTES;
-    if (BLOCK_BYTES % logical !== 0)
+    if (BLOCK_BYTES % logical !== 0) {
       this.#refuse(`the disk has a block size of ${logical} bytes, but baton supports at most ${BLOCK_BYTES}`);
+    }
   }
 
   /** Returns the current size. It is queried on each call because files and volumes can grow. Throws `DiskError`. */

@@ -77,11 +77,12 @@ export class DiskArbiterClient {
 
   #begin(request: DiskRequest, answered: PendingRequest['answered']): void {
     const child = this.#child ?? this.#start();
-    if (child === null)
+    if (child === null) {
       return answered({
         outcome: 'unknown',
         text: 'the process that reads the arbiter disk has exited and will be restarted',
       });
+    }
     this.#pending = { since: performance.now(), answered };
     const line: DiskProcessRequest = { question: request, keys: this.#keys.all.map((key) => key.toString('hex')) };
     child.stdin?.write(`${JSON.stringify(line)}\n`);

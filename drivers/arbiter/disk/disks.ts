@@ -38,8 +38,9 @@ export class ArbiterDiskSet {
       // Return the disks' contents without writing if they now belong to a different arbiter, or if this node's block
       // is damaged and the request does not ask to repair it.
       if (!isSame || (own.includes(null) && !request.mend)) return this.#buildView(surveys, 'older');
-      for (const [i, register] of this.#registers.entries())
+      for (const [i, register] of this.#registers.entries()) {
         register.write(surveys[i]!, request.block, request.document);
+      }
       return this.#buildView(this.#readAll(), 'older');
     } catch (error) {
       const text = (error as Error).message;
@@ -58,12 +59,13 @@ export class ArbiterDiskSet {
     for (const [i, { header }] of surveys.entries()) {
       const belongs = header.storageId === surveys[0]!.header.storageId && header.disks === surveys.length;
       const isTwice = surveys.some((other, j) => j !== i && other.header.disk === header.disk);
-      if (!belongs || isTwice)
+      if (!belongs || isTwice) {
         throw new ArbiterDiskStateError(
           this.#paths[i]!,
           'this disk and the other arbiter disk were not initialized together. Run: baton arbiter init',
           'unprepared',
         );
+      }
     }
     return surveys;
   }
@@ -81,8 +83,9 @@ export class ArbiterDiskSet {
         Object.entries(records).map(([node, record]) => [node, record === null ? null : record.block]),
       );
       const clusterState = this.#readNewestState(surveys, newestVersionInBlocks(blocks));
-      if (clusterState !== 'replaced')
+      if (clusterState !== 'replaced') {
         return { outcome: 'blocks', storageId: surveys[0]!.header.storageId, blocks, document: clusterState };
+      }
     }
     throw new DiskError(`${this.#paths[0]}: the cluster state on the disk kept changing while it was being read`);
   }
@@ -92,8 +95,9 @@ export class ArbiterDiskSet {
     const merged: Record<string, DiskRecord | null> = {};
     for (const node of new Set(surveys.flatMap(({ records }) => Object.keys(records)))) {
       const found = surveys.map(({ records }) => records[node]);
-      if (found.includes(null)) merged[node] = null;
-      else {
+      if (found.includes(null)) {
+        merged[node] = null;
+      } else {
         const there = found.filter((record) => record !== undefined && record !== null);
         there.sort((a, b) => a.block.writes - b.block.writes);
         const takesOlder = own === 'older' && node === this.#self.node;
@@ -108,12 +112,13 @@ export class ArbiterDiskSet {
     if (version === null) return null;
     // Try every record with this version of the cluster state, because several nodes may have written it and one copy
     // may be damaged.
-    for (const [i, { header, records }] of surveys.entries())
+    for (const [i, { header, records }] of surveys.entries()) {
       for (const record of Object.values(records)) {
         if (record === null || compareVersions(record.block.version, version) !== 0) continue;
         const clusterState = this.#registers[i]!.document(header, record);
         if (clusterState !== null) return clusterState;
       }
+    }
     return 'replaced';
   }
 }

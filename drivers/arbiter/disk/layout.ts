@@ -150,13 +150,15 @@ export function decodeHeader(bytes: Buffer, cluster: string, keys: readonly Buff
   if (isAllZeros(bytes)) return { is: 'blank' };
   if (!bytes.subarray(0, 8).equals(HEADER_MAGIC)) return foreignDiskResult('the disk is not a baton arbiter disk');
   const version = bytes.readUInt32BE(8);
-  if (version !== VERSION)
+  if (version !== VERSION) {
     return foreignDiskResult(
       `the arbiter disk has format version ${version}, which this release of baton does not support`,
     );
+  }
   const header = parseHeaderJson(bytes);
-  if (header !== null && header.cluster !== cluster)
+  if (header !== null && header.cluster !== cluster) {
     return foreignDiskResult(`the disk is the arbiter of a different cluster, "${header.cluster}"`);
+  }
   const parts = [bytes.subarray(0, 16), bytes.subarray(TEXT_OFFSET)];
   const mac = bytes.subarray(16, TEXT_OFFSET);
   if (header === null || !verifyHmac(keys, mac, ...parts)) return OTHER_KEY;
@@ -184,8 +186,9 @@ function parseHeaderJson(bytes: Buffer): DiskHeader | null {
     Number.isInteger(n) && (n as number) >= least && (n as number) <= most;
   if (typeof cluster !== 'string' || typeof storageId !== 'string' || !/^[0-9a-f]{32}$/.test(storageId)) return null;
   if (!isCount(disk, 0, 1) || !isCount(disks, 1, 2) || !isCount(documentBytes, BLOCK_BYTES, 1 << 24)) return null;
-  if (!Array.isArray(nodes) || nodes.length > MAX_NODE_SLOTS || !nodes.every((node) => typeof node === 'string'))
+  if (!Array.isArray(nodes) || nodes.length > MAX_NODE_SLOTS || !nodes.every((node) => typeof node === 'string')) {
     return null;
+  }
   if (digests !== undefined && !Array.isArray(digests)) return null;
   return value as DiskHeader;
 }
@@ -212,8 +215,9 @@ export function encodeRecord(storageId: string, record: DiskRecord, key: Buffer,
   digest.copy(bytes, 112);
   Buffer.from(block.run, 'hex').copy(bytes, RUN_OFFSET);
   name.copy(bytes, NAME_OFFSET);
-  if (next !== undefined)
+  if (next !== undefined) {
     computeHmac(next, bytes.subarray(0, 8), bytes.subarray(40, NEXT_MAC_OFFSET)).copy(bytes, NEXT_MAC_OFFSET);
+  }
   computeHmac(key, bytes.subarray(0, 8), bytes.subarray(40, RECORD_BYTES)).copy(bytes, 8);
   return bytes;
 }

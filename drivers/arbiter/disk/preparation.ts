@@ -71,8 +71,9 @@ const BLANK: DecodedHeader = { is: 'blank' };
 
 function isZeroFrom(device: DirectIoDevice, from: number, to: number): boolean {
   const end = to - (to % BLOCK_BYTES);
-  for (let at = from - (from % BLOCK_BYTES); at < end; at += CHUNK_BYTES)
+  for (let at = from - (from % BLOCK_BYTES); at < end; at += CHUNK_BYTES) {
     if (!isAllZeros(device.read(at, Math.min(CHUNK_BYTES, end - at)))) return false;
+  }
   return true;
 }
 
@@ -118,9 +119,11 @@ export function initializeArbiterDisks(
   { force = false, dryRun = false } = {},
 ): DiskInitResult[] {
   const found = paths.map((path) => inspectDisk(path, wanted));
-  for (const [i, it] of found.entries())
-    if (it.is === 'foreign' && !force)
+  for (const [i, it] of found.entries()) {
+    if (it.is === 'foreign' && !force) {
       throw new DiskError(`${paths[i]!}: ${it.text}; nothing was written to it\n${it.fix}`);
+    }
+  }
   const headers = found.flatMap((it) => (it.is === 'ours' ? [it.header] : []));
   const planned =
     !force && headers.length > 0
@@ -134,8 +137,9 @@ export function initializeArbiterDisks(
     const it = inspectDisk(path, wanted);
     return it.is === 'ours' ? it.header.disk : null;
   });
-  if (new Set(places).size < places.length)
+  if (new Set(places).size < places.length) {
     throw new DiskError(`${paths.join(' and ')} are two names for the same disk; configure two different disks`);
+  }
   return planned.map(toResult);
 }
 
@@ -162,13 +166,15 @@ function planExtension(
   { nodes, documentBytes, keys }: ArbiterDiskSpec,
   disks: number,
 ): DiskPlan {
-  if (found.is !== 'ours' || headers.some((it) => it.storageId !== headers[0]!.storageId || it.disks !== disks))
+  if (found.is !== 'ours' || headers.some((it) => it.storageId !== headers[0]!.storageId || it.disks !== disks)) {
     throw new DiskError(`${path}: these disks were not initialized as one arbiter; use --force to reinitialize them`);
+  }
   const { header } = found;
-  if (header.documentBytes < documentBytes)
+  if (header.documentBytes < documentBytes) {
     throw new DiskError(
       `${path}: the disk reserves ${header.documentBytes} bytes for the cluster state, but ${documentBytes} are needed; use --force to reinitialize it`,
     );
+  }
   const missing = nodes.filter((node) => !header.nodes.includes(node));
   const digests = digestsToKeep(path, header, keys);
   const lacksDigest = digests.some((digest, place) => digest !== null && digest !== header.digests?.[place]);
@@ -195,8 +201,9 @@ function digestsToKeep(path: string, header: DiskHeader, keys: readonly Buffer[]
 
 /** Ensures that the disk is large enough and writable, or throws `DiskError`. With `dryRun`, files are not enlarged. */
 function ensureCapacity({ path, header, isNew }: DiskPlan, dryRun: boolean): void {
-  if (header.nodes.length > MAX_NODE_SLOTS)
+  if (header.nodes.length > MAX_NODE_SLOTS) {
     throw new DiskError(`${path}: an arbiter disk has room for at most ${MAX_NODE_SLOTS} nodes`);
+  }
   const bytes = requiredDiskBytes(header);
   if (isNew || (statSync(path).isFile() && statSync(path).size < bytes)) {
     if (dryRun) return;
@@ -204,10 +211,11 @@ function ensureCapacity({ path, header, isNew }: DiskPlan, dryRun: boolean): voi
   }
   const device = openExclusively(path);
   try {
-    if (device.bytes < bytes)
+    if (device.bytes < bytes) {
       throw new DiskError(
         `${path}: the disk has ${device.bytes} bytes, but ${header.nodes.length} nodes need at least ${bytes}`,
       );
+    }
   } finally {
     device.close();
   }
@@ -239,8 +247,9 @@ function preallocateFile(path: string, bytes: number, isNew: boolean): void {
   try {
     file = openSync(path, O_WRONLY | (isNew ? O_CREAT | O_EXCL : 0), 0o600);
     const zeroes = Buffer.alloc(CHUNK_BYTES);
-    for (let at = statSync(path).size; at < bytes;)
+    for (let at = statSync(path).size; at < bytes;) {
       at += writeSync(file, zeroes, 0, Math.min(CHUNK_BYTES, bytes - at), at);
+    }
     fsyncSync(file);
   } catch (error) {
     if (isNew && file !== null) unlinkSync(path);

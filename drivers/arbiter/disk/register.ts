@@ -91,18 +91,20 @@ export class ArbiterDiskRecordStore {
     const { node, keys } = this.#self;
     const own = records[node];
     const index = header.nodes.indexOf(node);
-    if (index < 0)
+    if (index < 0) {
       throw new ArbiterDiskStateError(
         this.#path,
         `the arbiter disk has no slot for node ${node}. Run: baton arbiter init`,
         'unprepared',
       );
+    }
     this.#lock(device, index);
     const text = Buffer.from(JSON.stringify(clusterState), 'utf8');
-    if (text.length > header.documentBytes)
+    if (text.length > header.documentBytes) {
       throw new DiskError(
         `${this.#path}: the cluster state needs ${text.length} bytes, but the arbiter disk reserves only ${header.documentBytes}`,
       );
+    }
     const digest = sha256Digest(text);
     const isNamed = own !== undefined && own !== null && own.digest.equals(digest) && own.length === text.length;
     const isThere = isNamed && sha256Digest(this.#readStateBytes(device, header, own)).equals(digest);
@@ -119,15 +121,17 @@ export class ArbiterDiskRecordStore {
    */
   document(header: DiskHeader, record: DiskRecord): ClusterState | null {
     const { node, block, length, digest } = record;
-    if (this.#cachedState !== null && compareVersions(this.#cachedState.version, block.version) === 0)
+    if (this.#cachedState !== null && compareVersions(this.#cachedState.version, block.version) === 0) {
       return this.#cachedState;
+    }
     const device = this.#open();
     if (length > header.documentBytes) throw this.#damagedError(node);
     const text = this.#readStateBytes(device, header, record);
     if (!sha256Digest(text).equals(digest)) return null;
     const clusterState = storedClusterState(text);
-    if (clusterState === null || compareVersions(clusterState.version, block.version) !== 0)
+    if (clusterState === null || compareVersions(clusterState.version, block.version) !== 0) {
       throw this.#damagedError(node);
+    }
     this.#cachedState = clusterState;
     return clusterState;
   }
@@ -170,18 +174,20 @@ export class ArbiterDiskRecordStore {
 
   #readHeader(device: DirectIoDevice): DiskHeader {
     const found = decodeHeader(device.read(0, HEADER_BYTES), this.#self.cluster, this.#self.keys);
-    if (found.is === 'blank')
+    if (found.is === 'blank') {
       throw new ArbiterDiskStateError(
         this.#path,
         'the arbiter disk is not initialized. Run: baton arbiter init',
         'unprepared',
       );
+    }
     if (found.is === 'foreign') throw new ArbiterDiskStateError(this.#path, `${found.text}; ${found.fix}`, 'foreign');
     const needed = requiredDiskBytes(found.header);
-    if (device.bytes < needed)
+    if (device.bytes < needed) {
       throw new DiskError(
         `${this.#path}: the arbiter disk is truncated: it has ${device.bytes} bytes instead of ${needed}`,
       );
+    }
     return found.header;
   }
 }

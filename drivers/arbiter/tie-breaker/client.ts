@@ -64,8 +64,9 @@ export class TieBreakerArbiter {
 
   /** Sends a request. It never throws, and returns within `withinMs` unless this thread itself is delayed. */
   async ask(request: ArbiterRequest, withinMs: Ms): Promise<ArbiterRegisterResponse> {
-    if (request.ask === 'look' || request.ask === 'put')
+    if (request.ask === 'look' || request.ask === 'put') {
       return { outcome: 'unknown', text: 'a tie-breaker does not support disk requests' };
+    }
     const expect = request.ask === 'write' ? request.expect : null;
     // A write that expects other contents than the last ones seen becomes a read, and is reported as refused.
     const swap = request.ask === 'read' ? null : this.#swapIfExpected(expect, request.record);

@@ -129,8 +129,9 @@ export class ClientWatcher {
       const key = encodePortKey(port);
       this.#ports.set(key, { port, countedSince: before.get(key)?.countedSince ?? null, until: null });
     }
-    for (const [key, watched] of before)
+    for (const [key, watched] of before) {
       if (watched.until !== null && !this.#ports.has(key)) this.#ports.set(key, watched);
+    }
     this.#isWritten = false;
     this.#requestedAt = monotonicMs();
   }
@@ -211,8 +212,9 @@ export class ClientWatcher {
     const discovered: string[] = [];
     for (const [key, { port, until }] of this.#ports) {
       if (until === null) continue;
-      if (now < until) discovered.push(port.address);
-      else {
+      if (now < until) {
+        discovered.push(port.address);
+      } else {
         this.#ports.delete(key);
         this.#isWritten = false;
       }

@@ -139,8 +139,9 @@ export class ClientRuleWriter {
 }
 
 function layoutFor(lists: GateConfigLists, unlistedNics: readonly string[]): ClientRuleLayout {
-  if (unlistedNics.length > 0)
+  if (unlistedNics.length > 0) {
     return { families: familiesOf(lists), onlyNic: undefined, nics: [...lists.nic, ...unlistedNics] };
+  }
   return { families: familiesOf(lists), onlyNic: lists.nic.length === 1 ? lists.nic[0] : undefined };
 }
 
@@ -165,7 +166,8 @@ function changesOf(set: string, before: ReadonlySet<string> = new Set(), after: 
   const added = onlyIn(after, before).map((key) => ({ key }));
   const removed = onlyIn(before, after);
   const deletions: NftMessage[] = [];
-  for (let at = 0; at < removed.length; at += ELEMENTS_MAX)
+  for (let at = 0; at < removed.length; at += ELEMENTS_MAX) {
     deletions.push(deleteElements(TABLE, set, removed.slice(at, at + ELEMENTS_MAX)));
+  }
   return [...deletions, ...addElements(TABLE, set, added)];
 }

@@ -93,8 +93,9 @@ export class TrafficReader {
     const isQuiet = families.length === 0 && startedAt - this.#lastDatagramAt > TIMEOUT_MS.recent;
     if (isQuiet) this.#quietUntil = startedAt + QUIET_MS;
     for (const { key } of families) await this.#readFamily(key[0] === NFPROTO_IPV4 ? IPV4 : IPV6, traffic);
-    for (const [name, { latest }] of this.#counters)
+    for (const [name, { latest }] of this.#counters) {
       if (latest + TIMEOUT_MS.attempts < startedAt) this.#counters.delete(name);
+    }
     return traffic;
   }
 
@@ -106,7 +107,7 @@ export class TrafficReader {
   }
 
   async #readDatagrams(ip: IpFamily, now: Ms, traffic: Map<PortKey, PortTraffic>): Promise<void> {
-    for (const { set, counter } of DATAGRAM_COUNTERS)
+    for (const { set, counter } of DATAGRAM_COUNTERS) {
       for (const { key, packets = 0 } of await dumpSetElements(this.#session, INET_GATE_TABLE, clientsName(set, ip))) {
         const port = fromDatagramKey(key.toString('hex'));
         const before = this.#datagrams.get(port);
@@ -116,14 +117,16 @@ export class TrafficReader {
         if (isFresh && packets > before[counter]) trafficOf(traffic, port)[counter] = packets - before[counter];
         before[counter] = packets;
       }
+    }
   }
 
   async #readFamily(ip: IpFamily, traffic: Map<PortKey, PortTraffic>): Promise<void> {
-    for (const counter of COUNTERS)
+    for (const counter of COUNTERS) {
       for (const element of await this.#dump(counter, ip)) {
         const increment = this.#incrementOf(counter, element);
         if (increment > 0) trafficOf(traffic, element.key)[counter] += increment;
       }
+    }
     for (const { key, earliest } of await this.#dump('active', ip)) trafficOf(traffic, key).activeAt = earliest;
   }
 

@@ -38,10 +38,12 @@ export class DrainProgress {
 
   /** `failedPorts` are the local ports of the TCP connections that this node has lately refused or opened. */
   findHarm(failedPorts: readonly string[], keepsOutgoing: boolean): string | undefined {
-    if (failedPorts.some((port) => this.#servedPorts.has(port)))
+    if (failedPorts.some((port) => this.#servedPorts.has(port))) {
       return 'the service refuses the clients on this node, which can reach the new node only after the drain';
-    if (failedPorts.length > 0 && !keepsOutgoing)
+    }
+    if (failedPorts.length > 0 && !keepsOutgoing) {
       return 'this node opens connections from the virtual IP, which works during a drain only on Linux 5.16 or later';
+    }
     return undefined;
   }
 

@@ -32,9 +32,11 @@ async function boundAddresses(): Promise<Set<string>> {
   const own = new Set(await Promise.all(descriptors.map((fd) => readlink(`/proc/self/fd/${fd}`).catch(() => ''))));
   const tables = await Promise.all(['udp', 'udp6'].map((name) => readOrEmpty(`/proc/self/net/${name}`)));
   const bound = new Set<string>();
-  for (const [, address, port, inode] of tables.join('').matchAll(/^ *\d+: (\w+):(\w+)(?: +\S+){7} +(\d+)/gm))
-    if (!own.has(`socket:[${inode}]`) && !DHCP_CLIENT_PORTS.includes(parseInt(port!, 16)))
+  for (const [, address, port, inode] of tables.join('').matchAll(/^ *\d+: (\w+):(\w+)(?: +\S+){7} +(\d+)/gm)) {
+    if (!own.has(`socket:[${inode}]`) && !DHCP_CLIENT_PORTS.includes(parseInt(port!, 16))) {
       bound.add(decodeAddress(address!));
+    }
+  }
   return bound;
 }
 

@@ -111,8 +111,9 @@ export class ConnectionDrainer {
         requests[i]!.answer(work.then((pauseMs) => this.#answer(listing, pauseMs)));
         await work.catch(() => undefined);
       }
-      if (listings.every(({ action, progress }) => action.does === 'keep' && progress.switchedAt !== null))
+      if (listings.every(({ action, progress }) => action.does === 'keep' && progress.switchedAt !== null)) {
         await sleep(Math.min(countTrackedFlows() / PACING.entriesPerMs, PACING.maxMs));
+      }
     }
     this.#isWorking = false;
   }
@@ -143,17 +144,21 @@ export class ConnectionDrainer {
       else family?.added.add(key);
     });
     const all = listings.flatMap(({ families }) => families.map(({ kept }) => kept));
-    for (const set of new Set(all.map((kept) => setName('kept_udp', kept))))
+    for (const set of new Set(all.map((kept) => setName('kept_udp', kept)))) {
       for (const [key, leftMs] of await this.#readSet(RELAY_TABLE, set)) {
         const { listing, family } = owners.get(localAddressIn(key)) ?? {};
         if (family === undefined || setName('kept_udp', family.kept) !== set) continue;
         family.udp.push(key);
-        if (listing!.action.does === 'keep' || UDP_IDLE_MS - leftMs < UDP_INTERRUPTED_MS)
+        if (listing!.action.does === 'keep' || UDP_IDLE_MS - leftMs < UDP_INTERRUPTED_MS) {
           listing!.progress.noteOpen('udp', key);
+        }
       }
-    for (const version of new Set(all.map(({ ip }) => ip.version)))
-      for (const [key] of await this.#readSet(INET_GATE_TABLE, `failing${version}`))
+    }
+    for (const version of new Set(all.map(({ ip }) => ip.version))) {
+      for (const [key] of await this.#readSet(INET_GATE_TABLE, `failing${version}`)) {
         owners.get(key.slice(0, -4))?.listing.failedPorts.push(key.slice(-4));
+      }
+    }
   }
 
   /** Returns the keys, each with the time until it expires. */

@@ -250,10 +250,11 @@ export class Gate implements FirewallGateChannel {
           `batond kept the nftables rules (the gate) of its previous run, which allow ${held} for another ${Math.round(tableState.leftMs)} ms`,
         );
       }
-      if (tableState.is === 'replaced')
+      if (tableState.is === 'replaced') {
         this.#log(
           'batond replaced its nftables rules (the gate) because they had unexpected sets or chains; the new rules block all virtual IPs until the lease is renewed',
         );
+      }
     } catch (error) {
       this.#logErrorOnce(`cannot create the nftables rules that guard the virtual IPs (the gate): ${errorText(error)}`);
       this.#checkAfter(this.#retryMs);

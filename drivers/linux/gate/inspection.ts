@@ -132,8 +132,9 @@ async function differences(
   if (missingChains?.length !== 0) words.push(`the chains of table ${name} were changed`);
   for (const [i, chain] of wantedChains.entries()) {
     const found = rules.filter((rule) => rule.chain === chain.name).map((rule) => rule.expressions);
-    if (![chain.rules, whileCounting[i]!.rules].some((wanted) => JSON.stringify(found) === JSON.stringify(wanted)))
+    if (![chain.rules, whileCounting[i]!.rules].some((wanted) => JSON.stringify(found) === JSON.stringify(wanted))) {
       words.push(`the rules of chain ${name} ${chain.name} were changed`);
+    }
   }
   return { lacks: missingSets && missingChains && { sets: missingSets, chains: missingChains, obsoleteSets }, words };
 }
@@ -155,8 +156,9 @@ export async function dumpSetElements(
   ...sets: string[]
 ): Promise<DumpedSetElement[]> {
   const found: DumpedSetElement[][][] = [];
-  for (const set of sets)
+  for (const set of sets) {
     found.push(await session.dump(NFT_MSG_GETSETELEM, encodeElementDump(table, set), decodeElements));
+  }
   return found.flat(2);
 }
 

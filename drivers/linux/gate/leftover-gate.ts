@@ -37,10 +37,11 @@ export class LeftoverGateRemover implements FirewallGateChannel {
     const outcome = await removeGateTables();
     // A failure to remove the old nftables tables is logged here, because the engine reports such failures only if the
     // configuration uses those tables.
-    if (!outcome.ok && outcome.why === 'failed')
+    if (!outcome.ok && outcome.why === 'failed') {
       this.#log(
         `the nftables rules of an earlier configuration could not be removed, and still block its virtual IPs: ${outcome.text}`,
       );
+    }
     this.#handleInput({ kind: 'gate-written', id, outcome, tookMs: monotonicMs() - begin });
   }
 

@@ -30,10 +30,11 @@ export async function recreateGateTables(
   if (leftMs > 0 && (leftMs < UNLEASED_MIN_MS || leftMs === Infinity)) return null;
   const messages = [...GATE_TABLES.map(deleteTable), ...createGateTables(lists, flags)];
   if (await tableExists(session, RELAY_TABLE)) messages.push(deleteTable(RELAY_TABLE));
-  for (const table of GATE_TABLES)
+  for (const table of GATE_TABLES) {
     for (const { name } of table.sets.filter((set) => COPIED_SETS.includes(set.name))) {
       const elements = (await dumpSetElements(session, table, name)).map(({ key }) => ({ key }));
       messages.push(...addElements(table, name, elements));
     }
+  }
   return leftMs === 0 ? messages : [...messages, ...addLeases({ timeoutMs: Math.floor(leftMs) })];
 }

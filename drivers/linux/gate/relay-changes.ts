@@ -96,8 +96,9 @@ export function resetOpened(
     const keys = keysOf(entering);
     // Deleting a missing element is an error, but adding an existing one is not.
     const messages = addElements(INET_GATE_TABLE, set, elements(keys, OPENED_MS));
-    for (let at = 0; at < keys.length; at += ELEMENTS_MAX)
+    for (let at = 0; at < keys.length; at += ELEMENTS_MAX) {
       messages.push(deleteElements(INET_GATE_TABLE, set, keys.slice(at, at + ELEMENTS_MAX)));
+    }
     return [...messages, ...addElements(INET_GATE_TABLE, set, elements(keysOf(lingering), RELAY_LINGER_MS))];
   });
 }

@@ -141,7 +141,7 @@ function sourceRules(context: RuleContext): Rule[] {
     // A neighbor solicitation is not forwarded, because the answer would confirm this node's MAC address to the sender.
     ...ifIpv6(context, ICMP6_TYPE.solicitation).map((match) => [...match, ...drop]),
   ];
-  if (!context.drains)
+  if (!context.drains) {
     return [
       ...always,
       // The destination node passes new UDP flows to this node until it learns that a drain has ended.
@@ -153,6 +153,7 @@ function sourceRules(context: RuleContext): Rule[] {
       ]),
       [...context.ip.inNetdev, ...markAndForward],
     ];
+  }
   const { isSet } = ttlMark(context.ip);
   return [
     // While a move is reversed, both nodes are source nodes for a moment, and each keeps what the other has forwarded.

@@ -267,8 +267,9 @@ export class KernelStateCache {
   #touchRelated(before: Link | undefined, link: Link): void {
     for (const ifindex of [link.ifindex, before?.below, link.below]) this.#touch(this.#byIndex.get(ifindex ?? 0));
     if (before?.name === link.name && before.kind === link.kind) return;
-    for (const monitored of this.#monitored.values())
+    for (const monitored of this.#monitored.values()) {
       if (this.links.get(monitored.ifindex)?.master === link.ifindex) this.#touch(monitored);
+    }
   }
 
   /** Notes the change of a link that can be part of the way from a NIC to the ports of its bond or team. */
@@ -321,8 +322,9 @@ export class KernelStateCache {
     if (monitored === undefined) return;
     const ifindex = this.links.indexOf(monitored.nic);
     if (ifindex === monitored.ifindex) return;
-    if (monitored.ifindex !== undefined && this.#byIndex.get(monitored.ifindex) === monitored)
+    if (monitored.ifindex !== undefined && this.#byIndex.get(monitored.ifindex) === monitored) {
       this.#byIndex.delete(monitored.ifindex);
+    }
     monitored.ifindex = ifindex;
     if (ifindex !== undefined) this.#byIndex.set(ifindex, monitored);
     markAll(monitored);
@@ -344,28 +346,33 @@ export class KernelStateCache {
       // An unknown address shows that the cached list is of another moment.
       if (owner.addresses4.length === 0 || owner.addresses4.length === before.length) this.#mark(owner, 'routes4');
     }
-    for (const each of this.#monitored.values())
+    for (const each of this.#monitored.values()) {
       if (each.routes4.some((route) => route.preferredSource === local)) this.#mark(each, 'routes4');
+    }
   }
 
   #onNeighbor(type: number, payload: Buffer): void {
     const told = this.#neighbours.mayTrack(payload) ? decodeNeighbour(payload) : null;
     const monitored = told && this.#byIndex.get(told.ifindex);
     if (!monitored) return;
-    if (this.#neighbours.applyNotification(monitored.nic, told.neighbour, type === RTM_NEWNEIGH))
+    if (this.#neighbours.applyNotification(monitored.nic, told.neighbour, type === RTM_NEWNEIGH)) {
       this.#touch(monitored);
+    }
   }
 
   #onRoute(route: Route | null, replaces: boolean): void {
-    if (route?.nic === '' && hidesAdvertisedGateway(route))
+    if (route?.nic === '' && hidesAdvertisedGateway(route)) {
       for (const each of this.#monitored.values()) this.#mark(each, 'routes6');
+    }
     if (route === null || !isRouteInNicObservations(route)) return;
     // The kernel does not report the removal of a replaced route, which may have been on another NIC.
     const table = `routes${route.family}` as const;
-    for (const each of replaces ? this.#monitored.values() : [])
+    for (const each of replaces ? this.#monitored.values() : []) {
       if (each[table].some(({ destination }) => destination === route.destination)) this.#mark(each, table);
-    for (const nic of new Set([route.nic, ...(route.nextHops ?? []).map((leg) => leg.nic)]))
+    }
+    for (const nic of new Set([route.nic, ...(route.nextHops ?? []).map((leg) => leg.nic)])) {
       this.#mark(this.#monitored.get(nic), table);
+    }
   }
 
   /**
@@ -390,8 +397,9 @@ export class KernelStateCache {
     this.#touched = false;
     this.#carrierLosses = [];
     let changes = this.#collectChanges(new Set(again));
-    if (!isDeepEqual(unlistedAddresses, this.#unlistedAddresses))
+    if (!isDeepEqual(unlistedAddresses, this.#unlistedAddresses)) {
       changes = { nics: [], missing: [], ...changes, unlistedAddresses };
+    }
     this.#unlistedAddresses = unlistedAddresses;
     if (otherDefaultRoutes.join() === this.#otherDefaultRoutes.join()) return changes;
     this.#otherDefaultRoutes = otherDefaultRoutes;
@@ -481,8 +489,9 @@ export class KernelStateCache {
       monitored.groups = groups.get(monitored.ifindex ?? 0) ?? [];
       monitored.stale.delete('groups');
     }
-    for (const monitored of present)
+    for (const monitored of present) {
       if (monitored.stale.delete('settings')) monitored.settings = readNicSysctls(monitored.nic, this.#settings);
+    }
   }
 
   #collectChanges(again: ReadonlySet<string>): NicChanges | null {

@@ -132,8 +132,9 @@ export class LinkTable implements InterfaceNameLookup {
   /** Returns the sorted names of the links that are stacked on this link. */
   childNames(ifindex: number): string[] {
     const names: string[] = [];
-    for (const { below, kind, name } of this.#links.values())
+    for (const { below, kind, name } of this.#links.values()) {
       if (below === ifindex && kind !== undefined && CHILD_KINDS.includes(kind)) names.push(name);
+    }
     return names.sort();
   }
 }

@@ -21,6 +21,7 @@ export function waitForLocalRoutes(steps: readonly KernelNetworkChange[], { sess
   const ifindex = last && names.indexOf(last.nic);
   if (last === undefined || ifindex === undefined) return;
   const deadline = monotonicMs() + WAIT_MAX_MS;
-  while (!hasLocalRoute(session, last.address.local, ifindex) && monotonicMs() < deadline)
+  while (!hasLocalRoute(session, last.address.local, ifindex) && monotonicMs() < deadline) {
     Atomics.wait(neverSignaled, 0, 0, POLL_MS);
+  }
 }

@@ -83,7 +83,7 @@ export class MulticastMemberships {
   /** Joins a group, unless it is already joined. Throws `NetlinkError` or `ErrnoException`. */
   join(ifindex: number, group: string): void {
     const { family, level, option, value } = membershipOption(ifindex, group, true);
-    for (const socket of this.#sockets[family])
+    for (const socket of this.#sockets[family]) {
       try {
         socket.setOption(level, option, value);
         return;
@@ -92,6 +92,7 @@ export class MulticastMemberships {
         if (code === 'EADDRINUSE') return;
         if (code !== 'ENOBUFS' && code !== 'ENOMEM') throw error;
       }
+    }
     const socket = openSocket(family === 4 ? AF.inet : AF.inet6, SOCK.datagram, 0);
     try {
       socket.setOption(level, option, value);
@@ -105,13 +106,14 @@ export class MulticastMemberships {
   /** Leaves a group. It does nothing if this object did not join the group. */
   leave(ifindex: number, group: string): void {
     const { family, level, option, value } = membershipOption(ifindex, group, false);
-    for (const socket of this.#sockets[family])
+    for (const socket of this.#sockets[family]) {
       try {
         socket.setOption(level, option, value);
         return;
       } catch {
         continue;
       }
+    }
   }
 
   close(): void {

@@ -142,10 +142,11 @@ function addMacvlan(
   const bytes = parseMac(mac);
   if (bytes === null) throw new NetlinkError('EINVAL', `${mac} is not a MAC address`);
   const existing = tools.linkOf(nic);
-  if (existing === undefined)
+  if (existing === undefined) {
     tools.session.request(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, encodeMacvlan(nic, under, bytes));
-  else if (existing.kind !== 'macvlan' || existing.below !== under || existing.mac !== mac)
+  } else if (existing.kind !== 'macvlan' || existing.below !== under || existing.mac !== mac) {
     throw new NetlinkError('EEXIST', `a different interface named ${nic} already exists`);
+  }
   if (existing?.alias !== alias) tools.session.request(RTM_NEWLINK, 0, encodeAlias(nic, alias));
 }
 
@@ -153,8 +154,9 @@ function addMacvlan(
 function deleteMacvlan(nic: string, tools: KernelStepContext): void {
   const existing = tools.linkOf(nic);
   if (existing === undefined) return;
-  if (existing.kind !== 'macvlan' || existing.alias?.startsWith(MACVLAN_ALIAS_PREFIX) !== true)
+  if (existing.kind !== 'macvlan' || existing.alias?.startsWith(MACVLAN_ALIAS_PREFIX) !== true) {
     throw new NetlinkError('EPERM', `interface ${nic} was not created by baton`);
+  }
   request(tools, RTM_DELLINK, 0, ALREADY_GONE, () => encodeLinkDeletion(existing.ifindex));
 }
 
@@ -186,10 +188,11 @@ function flushNeighbours(ifindex: number | undefined, session: KernelStepContext
     session,
     ifindex,
   )(ifindex).filter((entry) => !((entry.state & NUD_PERMANENT) | (entry.flags & NTF_PROXY)));
-  for (const neighbour of learnt)
+  for (const neighbour of learnt) {
     ignoringErrors(ALREADY_GONE, () =>
       session.request(RTM_DELNEIGH, 0, encodeNeighbour(ifindex, { ...neighbour, mac: '' })),
     );
+  }
 }
 
 function request(

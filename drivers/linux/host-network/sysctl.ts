@@ -31,7 +31,8 @@ export function readNicSysctls(nic: string, names: readonly string[]): Record<st
  * error.
  */
 export function writeSysctl(name: string, value: string): void {
-  if (!isWritableSysctl(name))
+  if (!isWritableSysctl(name)) {
     throw new NetlinkError('EPERM', `${name} is not a per-interface sysctl, so baton does not change it`);
+  }
   writeFileSync(`/proc/sys/net/${name}`, value);
 }

@@ -54,11 +54,12 @@ export function dumpRoutes(
   const found = emptyIfNicGone(() => session.dump(RTM_GETROUTE, encodeRouteDump(family, filter), decodeReported));
   if (lacksNics && session.filters) return (one) => dumpRoutes(session, family, one, names)(one);
   const placed: [number, Route][] = [];
-  for (const route of found)
+  for (const route of found) {
     for (const nic of new Set(route.nextHops?.map((leg) => leg.nic) ?? [route.nic])) {
       const index = names.indexOf(nic);
       if (index !== undefined) placed.push([index, route.nextHops ? { ...route, nic } : route]);
     }
+  }
   return groupByIfindex(placed);
 }
 

@@ -105,8 +105,9 @@ export class LinkReader {
 
   #handleFrame(ifindex: number, bytes: Uint8Array): void {
     // A frame may have waited in the socket since before the cable was pulled.
-    if (this.#devices.has(ifindex) && this.#links.get(ifindex)?.carrier)
+    if (this.#devices.has(ifindex) && this.#links.get(ifindex)?.carrier) {
       this.#neighbors.handleFrame(ifindex, bytes, monotonicMs());
+    }
   }
 
   #readDevice(link: Link, now: Ms): DeviceReading {

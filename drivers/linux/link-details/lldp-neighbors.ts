@@ -45,8 +45,9 @@ export class LldpNeighbors {
   }
 
   expire(now: Ms): void {
-    for (const entries of this.#devices.values())
+    for (const entries of this.#devices.values()) {
       for (const [key, { expiresAt }] of entries) if (expiresAt <= now && entries.delete(key)) this.#onChange();
+    }
   }
 
   forget(ifindex: number): void {

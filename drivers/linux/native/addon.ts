@@ -14,8 +14,9 @@ function load(): unknown {
   const here = dirname(fileURLToPath(import.meta.url));
   const candidates = ['../../..', '../../../..'].map((up) => join(here, up, 'build/Release/socket.node'));
   const path = candidates.find((candidate) => existsSync(candidate));
-  if (path === undefined)
+  if (path === undefined) {
     throw new Error(`baton's native module has not been built (${candidates[0]} is missing). Run: npm run build`);
+  }
   try {
     const addon = { exports: {} };
     process.dlopen(addon, path);

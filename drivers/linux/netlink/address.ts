@@ -45,8 +45,9 @@ export function ipVersionOfFamily(number: number | undefined): 4 | 6 | null {
 /** Parses an IP address of the given family, or throws a `NetlinkError` that quotes the invalid text. */
 export function requireIpBytes(text: string, family?: 4 | 6): Buffer {
   const bytes = ipTextToBytes(text);
-  if (bytes === null || (family !== undefined && bytes.length !== (family === 4 ? 4 : 16)))
+  if (bytes === null || (family !== undefined && bytes.length !== (family === 4 ? 4 : 16))) {
     throw new NetlinkError('EINVAL', `${JSON.stringify(text)} is not an IPv${family ?? '4 or IPv6'} address`);
+  }
   return bytes;
 }
 

@@ -267,8 +267,9 @@ function findAddresses(bytes: Buffer, start: number, end: number, direction: num
 
 /** Returns the offset of an attribute's header, or -1. */
 function findAttribute(bytes: Buffer, start: number, end: number, type: number): number {
-  for (let at = start; at + 4 <= end; at += Math.max(4, (readU16(bytes, at) + 3) & ~3))
+  for (let at = start; at + 4 <= end; at += Math.max(4, (readU16(bytes, at) + 3) & ~3)) {
     if ((readU16(bytes, at + 2) & ~NLA_F_NESTED) === type) return at;
+  }
   return -1;
 }
 

@@ -90,8 +90,9 @@ export class NftablesSession {
     const sequence = this.#assignSequenceNumbers(bytes);
     for (let request: Uint8Array = bytes; ; request = READ_MORE) {
       const answer = await this.#send(request);
-      if (answer === -ERRNO.ENOBUFS)
+      if (answer === -ERRNO.ENOBUFS) {
         throw new NetlinkInterruptedError('the netlink reply from the kernel was lost (ENOBUFS)');
+      }
       const found = dump.addReplies(decodeReply(answer).filter((message) => message.sequence === sequence));
       if (found !== null) return found;
     }

@@ -288,8 +288,9 @@ const u32 = (value: Buffer | undefined): number | undefined =>
 /** Decodes a table message. Returns null if it describes a different family or table. */
 export function decodeTable(payload: Buffer, table: NftTable): { flags: number; owner?: number } | null {
   const attributes = attributeMap(payload, NFGENMSG_BYTES);
-  if (payload[0] !== NFT_FAMILY[table.family] || readStringAttribute(attributes.get(NFTA_TABLE.name)) !== table.name)
+  if (payload[0] !== NFT_FAMILY[table.family] || readStringAttribute(attributes.get(NFTA_TABLE.name)) !== table.name) {
     return null;
+  }
   const owner = u32(attributes.get(NFTA_TABLE.owner));
   return { flags: u32(attributes.get(NFTA_TABLE.flags)) ?? 0, ...(owner !== undefined && { owner }) };
 }
@@ -300,8 +301,9 @@ export function decodeTable(payload: Buffer, table: NftTable): { flags: number; 
  */
 export function decodeChain(payload: Buffer, table: NftTable): { name: string; form: string } | null {
   const attributes = attributeMap(payload, NFGENMSG_BYTES);
-  if (payload[0] !== NFT_FAMILY[table.family] || readStringAttribute(attributes.get(NFTA_CHAIN.table)) !== table.name)
+  if (payload[0] !== NFT_FAMILY[table.family] || readStringAttribute(attributes.get(NFTA_CHAIN.table)) !== table.name) {
     return null;
+  }
   const hook = attributeMap(attributes.get(NFTA_CHAIN.hook) ?? Buffer.alloc(0));
   const form = formatChainSignature(
     u32(hook.get(NFTA_HOOK.number)),
@@ -327,8 +329,9 @@ export function decodeRule(
   isWanted: (chain: string) => boolean = () => true,
 ): { chain: string; expressions: NftExpression[] } | null {
   const attributes = attributeMap(payload, NFGENMSG_BYTES);
-  if (payload[0] !== NFT_FAMILY[table.family] || readStringAttribute(attributes.get(NFTA_RULE.table)) !== table.name)
+  if (payload[0] !== NFT_FAMILY[table.family] || readStringAttribute(attributes.get(NFTA_RULE.table)) !== table.name) {
     return null;
+  }
   const chain = readStringAttribute(attributes.get(NFTA_RULE.chain)) ?? '';
   if (!isWanted(chain)) return null;
   return {
@@ -340,8 +343,9 @@ export function decodeRule(
 /** Decodes a set, or returns null if it belongs to another table. */
 export function decodeSet(payload: Buffer, table: NftTable): NftSet | null {
   const attributes = attributeMap(payload, NFGENMSG_BYTES);
-  if (payload[0] !== NFT_FAMILY[table.family] || readStringAttribute(attributes.get(NFTA_SET.table)) !== table.name)
+  if (payload[0] !== NFT_FAMILY[table.family] || readStringAttribute(attributes.get(NFTA_SET.table)) !== table.name) {
     return null;
+  }
   const userData = attributes.get(NFTA_SET.userData);
   const description = attributeMap(attributes.get(NFTA_SET.description) ?? Buffer.alloc(0));
   const size = u32(description.get(NFTA_SET_DESCRIPTION_SIZE));

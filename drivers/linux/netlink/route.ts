@@ -205,8 +205,9 @@ export function encodeRoute(route: Route, names: InterfaceNameLookup): Buffer[] 
   if (metric !== undefined) parts.push(attributeU32(RTA_PRIORITY, metric));
   if (preferredSource !== undefined) parts.push(attribute(RTA_PREFSRC, requireIpBytes(preferredSource, family)));
   if (nextHopId !== undefined) parts.push(attributeU32(RTA_NH_ID, nextHopId));
-  if (nextHops) parts.push(nestedAttribute(RTA_MULTIPATH, encodeNextHops(nextHops, family, names)));
-  else {
+  if (nextHops) {
+    parts.push(nestedAttribute(RTA_MULTIPATH, encodeNextHops(nextHops, family, names)));
+  } else {
     if (route.nic !== '') parts.push(attributeU32(RTA_OIF, indexOrError(route.nic, names)));
     if (route.gateway !== undefined) parts.push(encodeGateway(route.gateway, family));
   }
@@ -225,8 +226,9 @@ export function encodeRoute(route: Route, names: InterfaceNameLookup): Buffer[] 
 function prefixBytes(text: string, family: 4 | 6): { bytes: Buffer; length: number } {
   const [address = '', length = ''] = text.split('/');
   const bytes = requireIpBytes(address, family);
-  if (!/^\d+$/.test(length) || Number(length) > bytes.length * 8)
+  if (!/^\d+$/.test(length) || Number(length) > bytes.length * 8) {
     throw new NetlinkError('EINVAL', `${JSON.stringify(text)} does not have a valid IPv${family} prefix length`);
+  }
   return { bytes, length: Number(length) };
 }
 
@@ -253,8 +255,9 @@ function encodeNextHops(legs: NextHop[], family: 4 | 6, names: InterfaceNameLook
     writeU32(fixed, indexOrError(leg.nic, names), 4);
     const parts: Buffer[] = [fixed];
     if (leg.gateway !== undefined) parts.push(encodeGateway(leg.gateway, family));
-    for (const [type, hex] of Object.entries(leg.other ?? {}))
+    for (const [type, hex] of Object.entries(leg.other ?? {})) {
       parts.push(attribute(Number(type), Buffer.from(hex, 'hex')));
+    }
     const bytes = Buffer.concat(parts);
     writeU16(bytes, bytes.length, 0);
     return bytes;

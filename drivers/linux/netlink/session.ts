@@ -83,13 +83,14 @@ export class RtnetlinkSession {
   request(type: number, flags: number, parts: readonly Uint8Array[]): void {
     this.#withRetries((deadline) => {
       this.#send(type, flags | NLM_F_ACK, parts);
-      for (;;)
+      for (;;) {
         for (const message of this.#readReplies(deadline)) {
           if (message.type !== NLMSG_ERROR) continue;
           const error = decodeNetlinkError(message);
           if (error) throw error;
           return;
         }
+      }
     });
   }
 
@@ -99,8 +100,9 @@ export class RtnetlinkSession {
    */
   requestAll(requests: readonly NetlinkRequest[]): (NetlinkError | null)[] {
     const outcomes: (NetlinkError | null)[] = [];
-    for (let from = 0; from < requests.length; from += REQUESTS_AT_ONCE)
+    for (let from = 0; from < requests.length; from += REQUESTS_AT_ONCE) {
       outcomes.push(...this.#requestTogether(requests.slice(from, from + REQUESTS_AT_ONCE)));
+    }
     return outcomes;
   }
 
@@ -112,11 +114,12 @@ export class RtnetlinkSession {
       );
       this.#sendBytes(Buffer.concat(messages));
       const outcomes = new Map<number, NetlinkError | null>();
-      while (outcomes.size < requests.length)
+      while (outcomes.size < requests.length) {
         for (const message of this.#readMessages(deadline)) {
           const at = (message.sequence - first) >>> 0;
           if (message.type === NLMSG_ERROR && at < requests.length) outcomes.set(at, decodeNetlinkError(message));
         }
+      }
       return requests.map((_, at) => outcomes.get(at) ?? null);
     });
   }
@@ -125,12 +128,13 @@ export class RtnetlinkSession {
   get<T>(type: number, parts: readonly Uint8Array[], decode: (payload: Buffer) => T): T {
     return this.#withRetries((deadline) => {
       this.#send(type, 0, parts);
-      for (;;)
+      for (;;) {
         for (const message of this.#readReplies(deadline)) {
           const error = message.type === NLMSG_ERROR ? decodeNetlinkError(message) : null;
           if (error) throw error;
           return decode(message.payload);
         }
+      }
     });
   }
 
@@ -177,16 +181,18 @@ export class RtnetlinkSession {
   /** Waits for the next datagrams and returns their messages. */
   #readMessages(deadline: Ms): NetlinkMessage[] {
     const count = this.#socket.receiveWait(Math.max(1, deadline - monotonicMs()));
-    if (count === -ERRNO.ENOBUFS)
+    if (count === -ERRNO.ENOBUFS) {
       throw new NetlinkInterruptedError('the netlink reply from the kernel was lost (ENOBUFS)');
+    }
     if (count === -ERRNO.EINTR) return [];
     if (count === 0) throw new NetlinkError('ETIMEDOUT', `the kernel did not answer within ${this.#answerMs} ms`);
     if (count < 0) throw NetlinkError.fromErrno(-count);
     const messages: NetlinkMessage[] = [];
     for (let i = 0; i < count; i++) {
       if (this.#inbox.portId(i) !== 0) continue;
-      if (this.#inbox.isTruncated(i))
+      if (this.#inbox.isTruncated(i)) {
         throw new NetlinkError('EMSGSIZE', `a netlink reply of ${this.#inbox.length(i)} bytes is too large`);
+      }
       messages.push(...decodeMessages(asBuffer(this.#inbox.bytes(i))));
     }
     return messages;

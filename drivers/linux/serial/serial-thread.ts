@@ -11,8 +11,10 @@ if (parentPort) {
     port.postMessage(event),
   );
   port.on('message', (message: MessageToSerialThread) => {
-    if (message.kind === 'settle')
+    if (message.kind === 'settle') {
       port.postMessage({ kind: 'settled', id: message.id } satisfies MessageFromSerialThread);
-    else line.send(message.bytes);
+    } else {
+      line.send(message.bytes);
+    }
   });
 }

@@ -176,8 +176,9 @@ export class BondPortSockets {
   }
 
   #handleFrame(ifindex: number, bytes: Uint8Array, frameVlan: number): void {
-    for (const { nic, port, vlan } of this.#open.get(ifindex)?.users ?? [])
+    for (const { nic, port, vlan } of this.#open.get(ifindex)?.users ?? []) {
       if (vlan === frameVlan) this.#listener.take({ kind: 'port-frame-received', nic, port, bytes: bytes.slice() });
+    }
   }
 }
 

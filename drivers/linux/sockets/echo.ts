@@ -134,8 +134,9 @@ export class IcmpEcho {
     try {
       sender = openSocket(protocol.domain, SOCK.raw, protocol.protocol);
       sender.bind(socketAddress(from, ifindex));
-      if (sender.send(this.#buildRequest(protocol, number, true), socketAddress(to, ifindex)) < 0)
+      if (sender.send(this.#buildRequest(protocol, number, true), socketAddress(to, ifindex)) < 0) {
         this.#drop('echo-unsent');
+      }
     } catch {
       // The address has just left this host.
       this.#drop('echo-unsent');

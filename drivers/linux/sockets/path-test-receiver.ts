@@ -72,11 +72,12 @@ function sourceFilter(family: 4 | 6): BpfInstruction[] {
   const { source, sourceAt } = PATH_TEST_IP[family];
   const words = new DataView(source.buffer, source.byteOffset);
   const program: BpfInstruction[] = [];
-  for (let at = 0; at < source.length; at += 4)
+  for (let at = 0; at < source.length; at += 4) {
     program.push(
       [BPF.loadWord, 0, 0, ETHERNET_HEADER_LENGTH + sourceAt + at],
       [BPF.jumpIfEqual, 1, 0, words.getUint32(at)],
       [BPF.return, 0, 0, 0],
     );
+  }
   return [...program, [BPF.return, 0, 0, PATH_TEST_HEAD_BYTES]];
 }

@@ -56,9 +56,10 @@ export class SenderSampler {
   /** Returns the requested samples by NIC, and closes the sockets of the other NICs. */
   take(): Record<string, string[]> | undefined {
     if (this.#sockets.size === 0) return undefined;
-    for (const [nic, socket] of this.#sockets)
+    for (const [nic, socket] of this.#sockets) {
       if (this.#requested.has(nic)) socket.drain(1);
       else this.#close(nic);
+    }
     const samples = Object.fromEntries([...this.#requested].map(([nic, senders]) => [nic, [...senders]]));
     this.#requested.clear();
     return samples;

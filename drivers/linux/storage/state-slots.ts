@@ -146,8 +146,9 @@ export type SlotFileReadResult = { text: Buffer; slots: StateFileSlotPosition } 
 /** Decodes the whole file, and returns the newest complete record or the reason why the file is invalid. */
 export function decodeSlotFile(bytes: Buffer): SlotFileReadResult {
   const sectors = bytes.length / (2 * SECTOR_BYTES);
-  if (!Number.isInteger(sectors) || sectors < SECTORS_MIN)
+  if (!Number.isInteger(sectors) || sectors < SECTORS_MIN) {
     return { wrong: `the file has an invalid size of ${bytes.length} bytes` };
+  }
   const half = bytes.length / 2;
   const [first, second] = [readSlot(bytes.subarray(0, half), 0), readSlot(bytes.subarray(half), 1)];
   if (first === null || second === null) return { wrong: 'a checksum does not match' };
@@ -157,8 +158,9 @@ export function decodeSlotFile(bytes: Buffer): SlotFileReadResult {
   // An interrupted write can only be newer than the newest complete record, and in the other slot. Any other pattern
   // means damage.
   const wasInterrupted = other.highest > found.write;
-  if (found.highest > found.write || (other.text === null && other.highest > 0 && !wasInterrupted))
+  if (found.highest > found.write || (other.text === null && other.highest > 0 && !wasInterrupted)) {
     return { wrong: 'the records in the file are out of sequence' };
+  }
   return { text: found.text, slots: { sectors, newest, write: Math.max(found.write, other.highest) } };
 }
 

@@ -45,17 +45,19 @@ export function findWatchdogDefect({
   isNowayout,
   onlyLogs,
 }: WatchdogTraits): { text: string; fix: string } | null {
-  if (onlyLogs)
+  if (onlyLogs) {
     return {
       text: 'only logs a message and never resets the node (softdog has soft_noboot)',
       fix: 'remove soft_noboot from the options of softdog, and load the module again',
     };
+  }
   if (options === null) return null;
-  if (options & WDIOF_ALARMONLY)
+  if (options & WDIOF_ALARMONLY) {
     return {
       text: 'only raises an alarm and never resets the node (WDIOF_ALARMONLY)',
       fix: 'set watchdog.device to another watchdog, or use a fence agent',
     };
+  }
   if (options & WDIOF_MAGICCLOSE || isNowayout) return null;
   return {
     text: 'is disarmed when batond dies, so it would not reset the node (no WDIOF_MAGICCLOSE)',

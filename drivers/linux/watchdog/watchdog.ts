@@ -56,8 +56,9 @@ export class Watchdog {
   #feed(until: Ms): void {
     if (monotonicMs() >= until) return;
     const fd = this.#open();
-    if (this.#timeoutMs === null)
+    if (this.#timeoutMs === null) {
       this.#defect = findWatchdogDefect(readWatchdogTraits(this.#settings.device, { support: watchdogSupport(fd) }));
+    }
     if (monotonicMs() >= until) return;
     if (this.#timeoutMs === null) this.#setTimeout(fd);
     else writeSync(fd, '.');

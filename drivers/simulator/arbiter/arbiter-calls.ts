@@ -41,8 +41,9 @@ export class SimulatedEtcdClient implements ArbiterConnection {
   }
 
   ask(request: ArbiterRequest, withinMs: Ms, onAnswer: (answer: ArbiterRegisterResponse) => void): void {
-    if (request.ask === 'look' || request.ask === 'put')
+    if (request.ask === 'look' || request.ask === 'put') {
       return onAnswer({ outcome: 'unknown', text: 'an etcd arbiter does not support disk requests' });
+    }
     const { clock } = this.#host.sim;
     const asked: ArbiterCall = {
       call: `${this.#caller} ${++this.#count}`,

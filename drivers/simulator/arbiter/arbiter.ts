@@ -139,8 +139,9 @@ export class Arbiter {
       case 'write': {
         if (key === null) return { outcome: 'missing' };
         const { created, modified } = request.expect;
-        if (created !== String(key.created) || modified !== String(key.modified) || expectText !== key.text)
+        if (created !== String(key.created) || modified !== String(key.modified) || expectText !== key.text) {
           return { outcome: 'refused', ...toStampedRecord(key) };
+        }
         return { outcome: 'done', ...toStampedRecord(this.#put(request.record)) };
       }
     }

@@ -40,8 +40,9 @@ export class SimulatedDiskClient implements ArbiterConnection {
       open = false;
     };
     this.#host.sim.clock.after(withinMs, () => close({ outcome: 'unknown', text: 'the disk does not answer' }));
-    if (request.ask !== 'look' && request.ask !== 'put')
+    if (request.ask !== 'look' && request.ask !== 'put') {
       return close({ outcome: 'unknown', text: 'a disk arbiter does not support etcd requests' });
+    }
     const begin = (): void => {
       if (open && !this.#ended) this.#begin(request, close);
     };

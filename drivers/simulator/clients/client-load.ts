@@ -75,8 +75,9 @@ export class ClientLoad {
     sim.onChanged(() => {
       const before = steps;
       steps = '';
-      for (const { name, gate } of this.#servers.values())
+      for (const { name, gate } of this.#servers.values()) {
         for (const { step } of gate.relays) steps += `${name} ${step} `;
+      }
       if (steps !== before) sim.clock.after(STEP_REQUEST_AFTER_MS, () => this.#requestOnce(address));
     });
     repeat();
@@ -124,8 +125,9 @@ export class ClientLoad {
       const { every, lasts } = plan;
       session.server = [...this.#servers.values()].find(({ sockets }) => sockets.has(connection)) ?? null;
       if (every !== undefined) clock.after(every, () => repeat('data', every));
-      if (lasts !== undefined)
+      if (lasts !== undefined) {
         clock.after(this.#random.between(lasts / 2, lasts), () => repeat('fin', ANSWER_TIMEOUT_MS));
+      }
     };
     this.sessions.set(connection, session);
     this.#receivers.set(connection, ({ flag }) => {

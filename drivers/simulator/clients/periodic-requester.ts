@@ -65,8 +65,9 @@ export class PeriodicRequester {
 
   /** Counts all requests that were due up to the current time. */
   settle(): void {
-    if (this.#outcome)
+    if (this.#outcome) {
       this.#count(this.#outcome, Math.floor((this.#sim.clock.now - this.#next) / this.#options.everyMs) + 1);
+    }
   }
 
   #environmentChanged(): void {
@@ -105,10 +106,13 @@ export class PeriodicRequester {
     for (const { counters, counter } of outcome.counted) counters[counter] += count;
     const from = this.#next;
     this.#next += count * this.#options.everyMs;
-    if (!outcome.answered || outcome.chance === 1) this.#report(outcome.answered, from, count);
-    else
-      for (let i = 0; i < count; i++)
+    if (!outcome.answered || outcome.chance === 1) {
+      this.#report(outcome.answered, from, count);
+    } else {
+      for (let i = 0; i < count; i++) {
         this.#report(this.#random.unit() < outcome.chance, from + i * this.#options.everyMs, 1);
+      }
+    }
   }
 
   #report(answered: boolean, from: Ms, count: number): void {

@@ -80,10 +80,13 @@ export class PortClient {
   ): void {
     const pkg = packagesByAddress(this.#packages()).get(address);
     if (pkg === undefined) return;
-    for (const port of ports ?? clientPortsOf(pkg))
-      for (const { addresses } of this.#host.nics.values())
-        for (const { family, local } of addresses)
+    for (const port of ports ?? clientPortsOf(pkg)) {
+      for (const { addresses } of this.#host.nics.values()) {
+        for (const { family, local } of addresses) {
           if (family === ipFamily(address) && !isLinkLocal(local)) visit(pkg, local, { ...port, address });
+        }
+      }
+    }
   }
 
   #try(pkg: Package, source: string, port: ServicePort): void {

@@ -192,17 +192,19 @@ export class SimulatedGateWorker {
   #withPackets(asked: GateTransaction): (() => ReturnType<SimulatedFirewallGate['extend']>) | null {
     const { host, timeouts, now } = this.#options;
     const [written, order, key] = [this.#extensible, this.#writing!, this.#key];
-    if (asked.do !== 'act' || !written || !timeouts || !isExtension(written, order, now(), timeouts.leaseMs))
+    if (asked.do !== 'act' || !written || !timeouts || !isExtension(written, order, now(), timeouts.leaseMs)) {
       return null;
+    }
     const choice = chooseTimeout(timeouts, asked.forMs);
     if (choice === null || !host.gate.isOpen()) return null;
     const { timeoutMs, repeatInMs } = choice;
     return () => {
       const result = host.gate.extend(key, timeoutMs);
-      if (result === 'done' && repeatInMs !== undefined)
+      if (result === 'done' && repeatInMs !== undefined) {
         host.sim.clock.after(repeatInMs, () => {
           if (!this.#ended && this.#frozen === 0 && this.#posted === order.id) host.gate.repeatExtension(repeatInMs);
         });
+      }
       return result;
     };
   }

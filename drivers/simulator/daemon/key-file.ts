@@ -31,8 +31,9 @@ export class SimulatedKeys {
 
   put(keys: readonly number[]): void {
     this.#keys = keys;
-    for (const key of keys)
+    for (const key of keys) {
       this.ring.add(idOf(key), () => ({ seal: createInsecureAuthenticator(key), cipher: createInsecureCipher(key) }));
+    }
   }
 }
 

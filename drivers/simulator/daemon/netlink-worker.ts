@@ -112,8 +112,9 @@ export class SimulatedNetlinkWorker {
       return;
     }
     this.#after(RECORD_MS, () => {
-      for (const file of ['switch', 'ledger'] as const)
+      for (const file of ['switch', 'ledger'] as const) {
         if (record[file] !== undefined) this.#options.runDirectory[file] = JSON.stringify(record[file]);
+      }
       then();
     });
   }

@@ -26,8 +26,9 @@ export function hostNamed(network: Network, name: string): Host {
 
 /** Blocks all frames from one host to another. Blocks are cumulative, so each must be healed separately. */
 export function blockTraffic(network: Network, from: string, to: string): HealFault {
-  if (network.sharedDisk !== null && (from === ARBITER || to === ARBITER))
+  if (network.sharedDisk !== null && (from === ARBITER || to === ARBITER)) {
     return network.sharedDisk.cutOff(from === ARBITER ? to : from);
+  }
   const receiver = hostNamed(network, to);
   const macs = [...hostNamed(network, from).nics.values()].map((nic) => nic.mac);
   for (const mac of macs) receiver.deafTo.set(mac, (receiver.deafTo.get(mac) ?? 0) + 1);
@@ -44,9 +45,11 @@ export function blockTraffic(network: Network, from: string, to: string): HealFa
 
 export function partitionNetwork(network: Network, groups: readonly (readonly string[])[]): HealFault {
   const heals: HealFault[] = [];
-  for (const [n, group] of groups.entries())
-    for (const [m, other] of groups.entries())
+  for (const [n, group] of groups.entries()) {
+    for (const [m, other] of groups.entries()) {
       if (n !== m) for (const from of group) for (const to of other) heals.push(blockTraffic(network, from, to));
+    }
+  }
   return () => {
     for (const heal of heals) heal();
   };
@@ -58,15 +61,18 @@ export function injectAddressConflict(client: Client, address: string): HealFaul
   if (ipFamily(address) === 4) {
     nic.transmitBytes(gratuitousArpRequest(nic.mac, address));
     nic.transmitBytes(gratuitousArpReply(nic.mac, address));
-  } else nic.transmitBytes(unsolicitedAdvertisement(nic.mac, address, false));
+  } else {
+    nic.transmitBytes(unsolicitedAdvertisement(nic.mac, address, false));
+  }
   return heal;
 }
 
 export function injectEtcdFault(arbiter: Arbiter | null, fault: ArbiterFault): HealFault | null {
   if (!arbiter) throw new Error('the topology has no arbiter');
   if ('member' in fault) throw new Error('the simulator does not model individual members of the arbiter');
-  if (isDiskOnlyFault(fault))
+  if (isDiskOnlyFault(fault)) {
     throw new Error(`the fault ${fault.fault} needs a disk arbiter, but this cluster has none`);
+  }
   switch (fault.fault) {
     case 'arbiter-off':
       arbiter.stop();

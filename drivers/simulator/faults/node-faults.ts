@@ -57,10 +57,11 @@ export function injectDaemonFault(daemon: Daemon, fault: DaemonFault): HealFault
     case 'kill-at':
       daemon.killAtChange(fault.step);
       return () => {
-        if (daemon.runs)
+        if (daemon.runs) {
           throw new Error(
             `batond on ${fault.node} was not killed, because it made fewer than ${fault.step} network changes`,
           );
+        }
         daemon.startSoon();
       };
     case 'restart':

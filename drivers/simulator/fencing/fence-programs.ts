@@ -73,10 +73,11 @@ export class SimulatedFenceAgents implements AgentChannel<FenceAgentAction> {
       return;
     }
     const { tookMs } = device;
-    if (tookMs !== null && tookMs < withinMs)
+    if (tookMs !== null && tookMs < withinMs) {
       clock.after(tookMs, () => {
         if (this.#runs.has(action.id)) this.#finish(action.id, { how: 'exited', code: device.act(verb, node) });
       });
+    }
     clock.after(withinMs, () => this.#finish(action.id, { how: 'timed-out' }));
   }
 

@@ -33,8 +33,9 @@ export class SharedDiskMountTracker {
     if (!this.reaches(host)) return false;
     for (const other of this.#mounts.filter((mount) => mount.disk === disk && mount.host !== host)) {
       other.isOutdated = true;
-      if (this.reaches(other.host))
+      if (this.reaches(other.host)) {
         this.onHarm(`${host} mounted the disk of ${disk} while ${other.host} had it mounted`);
+      }
     }
     if (!this.users(disk).includes(host)) this.#mounts.push({ host, disk, isOutdated: false });
     return true;
@@ -59,7 +60,8 @@ export class SharedDiskMountTracker {
   }
 
   #writeBack(host: string, disk: string): void {
-    if (this.reaches(host) && this.#mounts.some((it) => it.host === host && it.disk === disk && it.isOutdated))
+    if (this.reaches(host) && this.#mounts.some((it) => it.host === host && it.disk === disk && it.isOutdated)) {
       this.onHarm(`${host} wrote to the disk of ${disk} after another node had mounted it`);
+    }
   }
 }

@@ -303,8 +303,9 @@ export class Host {
     if (frame.datagram) {
       const { destination, port } = frame.datagram;
       if (port === this.closedPort) return;
-      if (this.owns(destination) && this.gate.allowsAddress(destination))
+      if (this.owns(destination) && this.gate.allowsAddress(destination)) {
         this.#deliverDatagram(nic.name, frame.datagram);
+      }
       return;
     }
     if (frame.packet) {
@@ -398,8 +399,9 @@ export class Host {
     const relay = this.gate.relayFor(nic.name, frame, packet);
     if (relay === null) return false;
     const relayed = (frame.relayed ?? 0) + 1;
-    if (relayed > HOPS_MAX) this.sim.onTraffic?.({ kind: 'looped', host: this.name, packet });
-    else {
+    if (relayed > HOPS_MAX) {
+      this.sim.onTraffic?.({ kind: 'looped', host: this.name, packet });
+    } else {
       const marked: Packet = relay.step === 'forwarding' ? { ...packet, isForwarded: true } : packet;
       nic.transmit({
         ...frame,
@@ -442,11 +444,13 @@ export class Host {
       return;
     }
     const answer: Packet = { ...packet, source: packet.destination, destination: packet.source, what: 'echo-answer' };
-    if (packet.serviceMs === undefined) this.send(answer, isLinkLocal(answer.source) ? nic : undefined, nic);
-    else
+    if (packet.serviceMs === undefined) {
+      this.send(answer, isLinkLocal(answer.source) ? nic : undefined, nic);
+    } else {
       this.sim.clock.after(packet.serviceMs, () => {
         if (this.owns(answer.source)) this.send(answer);
       });
+    }
   }
 
   #isFiltered(packet: Packet, hook: 'input' | 'output'): boolean {

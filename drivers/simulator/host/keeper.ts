@@ -129,13 +129,17 @@ export class SimulatedKeeper {
   }
 
   injectFault(fault: Exclude<ProgramFault, { fault: 'program-stray' }>): HealFault | null {
-    if (fault.fault === 'keeper-kill') for (const { run } of [...this.#records.values()]) this.#terminate(run, 'lost');
-    else if (fault.fault === 'program-die') this.#die(this.runningPrograms(fault.package)[fault.nth - 1]);
-    else if (fault.fault === 'program-restart')
+    if (fault.fault === 'keeper-kill') {
+      for (const { run } of [...this.#records.values()]) this.#terminate(run, 'lost');
+    } else if (fault.fault === 'program-die') {
+      this.#die(this.runningPrograms(fault.package)[fault.nth - 1]);
+    } else if (fault.fault === 'program-restart') {
       this.#restart(this.runningPrograms(fault.package)[fault.nth - 1], fault.afterMs);
-    else if (fault.fault === 'keeper-forget') this.#losesRecords = true;
-    else if (fault.fault === 'program-mount-held') return this.#startContainer(fault.package);
-    else {
+    } else if (fault.fault === 'keeper-forget') {
+      this.#losesRecords = true;
+    } else if (fault.fault === 'program-mount-held') {
+      return this.#startContainer(fault.package);
+    } else {
       this.#faults.add(fault);
       return () => this.#faults.delete(fault);
     }
@@ -162,15 +166,17 @@ export class SimulatedKeeper {
     const run = { ...action.run };
     if (run.does === 'look' && run.device) return this.#checkDevice(run, action.killsHolders === true);
     // If the program was already started outside baton, the start command adopts that instance.
-    for (const stray of run.does === 'start' ? this.strays(run.package) : [])
+    for (const stray of run.does === 'start' ? this.strays(run.package) : []) {
       if (stray.program === run.program) this.#alive.delete(stray);
+    }
     this.#records.set(run.id, { run, isTaken: true, ...(action.watch && { watch: true }) });
     if (action.command?.[0]?.endsWith('/Filesystem')) this.#mounting.add(keyOf(run));
     const { tookMs, delayMs, failure } = this.#planOutcome(run, run.does);
     const mounts = run.does === 'start' && this.#mounting.has(keyOf(run));
     // The mount happens late in the command, as it would after a file system check.
-    if (mounts)
+    if (mounts) {
       this.#after(run, 0.9 * Math.min(tookMs, action.withinMs!), () => this.#mount(run, action.mount?.device));
+    }
     this.#after(run, SIGNAL_MS, () => {
       // Even a start that fails may leave a process running.
       if (run.does === 'start' && !mounts) this.#alive.add(run);
@@ -180,8 +186,11 @@ export class SimulatedKeeper {
     });
     if (action.withinMs === null) {
       if (failure !== null && tookMs < Infinity) this.#after(run, tookMs, () => this.#terminate(run, failure));
-    } else if (tookMs >= action.withinMs) this.#after(run, action.withinMs, () => this.#terminate(run, 'timed-out'));
-    else this.#after(run, tookMs, () => this.#finish(run, failure));
+    } else if (tookMs >= action.withinMs) {
+      this.#after(run, action.withinMs, () => this.#terminate(run, 'timed-out'));
+    } else {
+      this.#after(run, tookMs, () => this.#finish(run, failure));
+    }
   }
 
   #mount(run: ProgramRun, device: string | undefined): void {
@@ -235,9 +244,11 @@ export class SimulatedKeeper {
       // baton can guarantee nothing if agents report a false state.
       const affectedCommand = command === 'look' && injected.fault !== 'program-fail' ? 'monitor' : command;
       if (injected.package !== run.package || injected.command !== affectedCommand) continue;
-      if (injected.fault === 'program-fail')
+      if (injected.fault === 'program-fail') {
         failure = injected.code === 'killed' ? 'killed 9' : `exited ${injected.code}`;
-      else delayMs += injected.fault === 'program-slow' ? injected.byMs : Infinity;
+      } else {
+        delayMs += injected.fault === 'program-slow' ? injected.byMs : Infinity;
+      }
     }
     return { tookMs: usualMs + delayMs, delayMs, failure };
   }
@@ -286,8 +297,9 @@ export class SimulatedKeeper {
       // The real watch polls, and notices after half an interval on average.
       this.#clock.after(SERVICE_WATCH_MS / 2, () => this.#reportExit(run));
     }
-    if (this.#mounting.has(keyOf(run)) && !this.#heldByContainer.has(run.package))
+    if (this.#mounting.has(keyOf(run)) && !this.#heldByContainer.has(run.package)) {
       this.#storage.unmount(this.#host, run.package);
+    }
     if (run.kind === 'service') this.#report(run, 'killed 9', 'gone');
     else if (run.outcome !== null) this.#report(run, 'gone');
   }
@@ -319,8 +331,9 @@ export class SimulatedKeeper {
       !hasMonitorPassed(monitor) ||
       !this.#alive.has(trackedRun) ||
       (trackedRun.isGone && trackedRun.kind !== 'systemd')
-    )
+    ) {
       return;
+    }
     applyKeeperReport(record, 'passed');
     this.#watched.add(trackedRun);
   }

@@ -124,7 +124,9 @@ export function applyIpv6Setting(host: AddressesHost, nic: Nic): void {
   if (host.sysctl('ipv6/conf', nic.name, 'disable_ipv6') === '1') {
     for (const held of nic.addresses.filter(({ family }) => family === 6)) deleteV6(host, nic, held);
     host.routes.flush(nic.name, 6);
-  } else if (nic.admin) addLinkLocalAddress(host, nic);
+  } else if (nic.admin) {
+    addLinkLocalAddress(host, nic);
+  }
   host.notifyChanged(nic.name);
 }
 
@@ -174,8 +176,9 @@ function deleteV4(host: AddressesHost, nic: Nic, held: Address): void {
  */
 function drop(host: AddressesHost, nic: Nic, held: Address): void {
   nic.addresses.splice(nic.addresses.indexOf(held), 1);
-  if (!host.owns(held.local))
+  if (!host.owns(held.local)) {
     host.routes.removeWhere((route) => route.family === 4 && route.preferredSource === held.local);
+  }
 }
 
 function addV6(host: AddressesHost, nic: Nic, address: Address): Errno | null {

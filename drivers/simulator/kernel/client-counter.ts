@@ -65,15 +65,18 @@ export class SimulatedClientCounter {
     const [address, client] = segment.isFromServer ? [source, destination] : [destination, source];
     if (!this.#addresses.has(address)) return;
     const { gate, sim } = this.#host;
-    if (!gate.isInstalled || gate.relays.some((it) => it.step === 'forwarding' && it.addresses.includes(address)))
+    if (!gate.isInstalled || gate.relays.some((it) => it.step === 'forwarding' && it.addresses.includes(address))) {
       return;
+    }
     const counted = this.#ports.get(keyOf({ ...check, address }));
-    if (counted === undefined && !this.#ignored.has(client))
+    if (counted === undefined && !this.#ignored.has(client)) {
       this.#discover({ address, protocol: check.protocol, port: check.port });
+    }
     if (counted === undefined || segment.flag === 'rst') return;
     if (this.#ignored.has(client)) {
-      if (segment.flag === 'syn' && !segment.isFromServer && !this.#addresses.has(client))
+      if (segment.flag === 'syn' && !segment.isFromServer && !this.#addresses.has(client)) {
         this.#probed?.add(counted.port);
+      }
       return;
     }
     const { now } = sim.clock;

@@ -29,14 +29,16 @@ export class SimulatedRelayRules {
     if (relays.length === 0 && this.#relays.length === 0) return;
     this.#relays = relays;
     for (const [address, id] of this.#opened) if (this.#find(address, 'armed')?.id !== id) this.#opened.delete(address);
-    for (const address of this.#lingerEnds.keys())
+    for (const address of this.#lingerEnds.keys()) {
       if (!this.#find(address, 'forwarding')) this.#lingerEnds.delete(address);
+    }
     for (const id of this.#recorded.keys()) if (!relays.some((relay) => relay.id === id)) this.#recorded.delete(id);
     for (const { id, step, addresses } of relays) {
       if (!this.#recorded.has(id)) this.#recorded.set(id, new Set());
       if (step !== 'forwarding') continue;
-      for (const address of addresses)
+      for (const address of addresses) {
         if (heldBefore.has(address)) this.#lingerEnds.set(address, now() + RELAY_LINGER_MS);
+      }
     }
   }
 

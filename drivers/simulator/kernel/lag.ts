@@ -38,8 +38,9 @@ export class BondPort implements CableEnd {
 
   /** Passes a frame to the bond if this port is active. A backup port discards what it receives. */
   receive(frame: Frame, hops: number): void {
-    if (this.listeners.has(frame.vlan) && frame.bytes.length > 0)
+    if (this.listeners.has(frame.vlan) && frame.bytes.length > 0) {
       this.lag.nic.host.sim.clock.after(hops * CABLE_DELAY_MS, () => this.listeners.get(frame.vlan)?.(frame.bytes));
+    }
     if (this.lag.isActive(this)) this.lag.nic.receive(frame, hops);
   }
 }
@@ -131,12 +132,13 @@ export class SimulatedBond {
   }
 
   #announce(): void {
-    for (const nic of this.#users)
+    for (const nic of this.#users) {
       for (const { family, local, flags } of nic.addresses) {
         if ((flags & IFA_F.tentative) !== 0) continue;
         nic.transmitBytes(
           family === 4 ? gratuitousArpRequest(nic.mac, local) : unsolicitedAdvertisement(nic.mac, local, false),
         );
       }
+    }
   }
 }

@@ -266,8 +266,9 @@ export class NeighbourTable {
     if (mac !== entry.mac) entry.confirmedAt = -Infinity;
     entry.state = state;
     entry.mac = mac;
-    if (state === NUD.reachable && !this.#stuck)
+    if (state === NUD.reachable && !this.#stuck) {
       this.#markStaleAfter(entry, this.#host.random.between(REACHABLE_MS.from, REACHABLE_MS.to));
+    }
     if (state === NUD.delay) this.#later(entry, DELAY_PROBE_MS, () => this.#endDelay(entry));
     if (state === NUD.incomplete) this.#solicit(entry);
     if (isNews) this.#host.notifyChanged(entry.nic);

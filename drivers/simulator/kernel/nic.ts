@@ -160,8 +160,9 @@ export class Nic implements CableEnd {
 
   /** Returns whether the NIC has the address and it is not tentative. */
   has(address: string): boolean {
-    for (const assigned of this.addresses)
+    for (const assigned of this.addresses) {
       if (assigned.local === address && (assigned.flags & IFA_F.tentative) === 0) return true;
+    }
     return false;
   }
 
@@ -215,8 +216,9 @@ export class Nic implements CableEnd {
     if (!this.host.gate.allowsEgress(this.name, bytes)) return;
     const etherType = ((bytes[12] ?? 0) << 8) | (bytes[13] ?? 0);
     const { onSpoken } = this.host.sim;
-    if (onSpoken && this.#carrier && (etherType === ETHERTYPE_ARP || etherType === ETHERTYPE_IPV6))
+    if (onSpoken && this.#carrier && (etherType === ETHERTYPE_ARP || etherType === ETHERTYPE_IPV6)) {
       onSpoken(this.host.name, bytes);
+    }
     this.transmit({
       destination: readMac(bytes, 0),
       source: readMac(bytes, 6),

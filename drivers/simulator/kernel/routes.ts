@@ -96,8 +96,9 @@ export class Routes {
   /** Removes all routes through the NIC. A multipath route loses only the next hops on that NIC. */
   flush(nic: string, family: 4 | 6): void {
     this.removeWhere((route) => route.family === family && !route.nextHops && route.nic === nic);
-    for (const route of this.list.filter((held) => held.family === family && held.nextHops))
+    for (const route of this.list.filter((held) => held.family === family && held.nextHops)) {
       this.#dropLegs(route, (leg) => leg.nic === nic);
+    }
   }
 
   /** Clears the preferred source of the IPv6 routes that use a removed address. The routes themselves stay. */
@@ -123,14 +124,16 @@ export class Routes {
         route.type !== UNICAST ||
         !this.#usable(route) ||
         !prefixContains(route.destination, destination)
-      )
+      ) {
         continue;
+      }
       const order = best === undefined ? 1 : comparePriority(route, best);
       if (
         order > 0 ||
         (order === 0 && route.family === 6 && route.nic === preferred?.name && best?.nic !== preferred.name)
-      )
+      ) {
         best = route;
+      }
     }
     if (!best) return null;
     const leg = best.nextHops?.find((hop) => this.#host.nics.get(hop.nic)?.admin === true) ?? best;
@@ -165,8 +168,9 @@ export class Routes {
       const nic = this.#host.nics.get(leg.nic);
       if (!nic) return 'ENODEV';
       if (!nic.admin) return 'ENETDOWN';
-      if (leg.gateway !== undefined && (leg.flags & ONLINK) === 0 && !this.#onLink(nic, leg.gateway))
+      if (leg.gateway !== undefined && (leg.flags & ONLINK) === 0 && !this.#onLink(nic, leg.gateway)) {
         return 'ENETUNREACH';
+      }
     }
     if (route.preferredSource !== undefined && !this.#host.owns(route.preferredSource)) return 'EINVAL';
     return null;

@@ -16,7 +16,8 @@ export function chooseMember<Member>(members: readonly Member[], frame: Frame, h
 function hashFlow({ source, destination, etherType, packet, datagram }: Frame, hash: number): number {
   const kind = packet?.what ?? datagram?.port ?? etherType;
   let sum = hash;
-  for (const character of `${hash} ${source} ${isMulticastMac(destination) ? '' : destination} ${kind}`)
+  for (const character of `${hash} ${source} ${isMulticastMac(destination) ? '' : destination} ${kind}`) {
     sum = Math.imul(sum ^ character.charCodeAt(0), 0x9e3779b1) >>> 3;
+  }
   return sum >>> 16;
 }

@@ -120,8 +120,9 @@ export class BgpSession implements RouterSession {
 
   #deliver(routes: ReadonlyMap<string, number>): void {
     if (!this.#isEstablished || this.#boot !== this.node.boot) return;
-    if (this.passesTraffic()) this.#router.learn(this, routes);
-    else {
+    if (this.passesTraffic()) {
+      this.#router.learn(this, routes);
+    } else {
       this.#setReachable(false);
       this.node.sim.changed();
     }

@@ -90,8 +90,9 @@ export class Bridge {
 
   forward(port: Port, frame: Frame, hops: number): void {
     if (!this.#powered || this.#mute) return;
-    if (this.#recording && isReplayableFrame(frame) && this.#recording.length < RECORDED_MAX)
+    if (this.#recording && isReplayableFrame(frame) && this.#recording.length < RECORDED_MAX) {
       this.#recording.push(frame);
+    }
     const key = tableKey(frame.source, frame.vlan);
     this.#learn(key, this.#sharedAggregateOf(port, frame) ?? port);
     for (const twin of port.twins) if (twin.hasLinkedMember) twin.bridge.#learn(key, twin);
@@ -193,10 +194,11 @@ export class Port implements CableEnd {
   /** Sends the frame, unless the port is no member of its VLAN. */
   send(frame: Frame, hops: number): void {
     const { vlan } = frame;
-    if (vlan === this.untaggedVlan)
+    if (vlan === this.untaggedVlan) {
       this.cable?.send(this, vlan === undefined ? frame : { ...frame, vlan: undefined }, hops);
-    else if (vlan !== undefined && (this.taggedVlans === 'all' || this.taggedVlans.includes(vlan)))
+    } else if (vlan !== undefined && (this.taggedVlans === 'all' || this.taggedVlans.includes(vlan))) {
       this.cable?.send(this, frame, hops);
+    }
   }
 }
 

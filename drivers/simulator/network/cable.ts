@@ -185,8 +185,12 @@ export class Cable {
   send(from: CableEnd, frame: Frame, hops: number): void {
     const towards = from === this.ends[0] ? 1 : 0;
     if (!this.#carrier || this.drops[towards] || hops >= HOPS_MAX) return;
-    if (frame.vlan !== undefined && [...this.droppedVlans].some((it) => it.id === frame.vlan && it.towards === towards))
+    if (
+      frame.vlan !== undefined &&
+      [...this.droppedVlans].some((it) => it.id === frame.vlan && it.towards === towards)
+    ) {
       return;
+    }
     if (towards === 1 && this.bound !== null && frame.source !== this.bound) return;
     if (towards === 0 && frame.source === this.prunedSource) return;
     if (towards === 1 && this.guardsSources && hasForeignSource(frame)) return;
@@ -227,11 +231,15 @@ export class Cable {
     const frame = occursWithChance(random, this.#corruptPercent) ? damaged(sent, random) : sent;
     if (frame === null) return;
     if (occursWithChance(random, this.#duplicatePercent)) this.#receiveLate(end, frame, hops);
-    if (occursWithChance(random, this.#reorderPercent)) this.#receiveLate(end, frame, hops);
-    else if (this.#clogged !== null) {
+    if (occursWithChance(random, this.#reorderPercent)) {
+      this.#receiveLate(end, frame, hops);
+    } else if (this.#clogged !== null) {
       if (this.#clogged.length < CLOGGED_MAX) this.#clogged.push({ frame, end, hops });
-    } else if (this.delayMs > 0) this.#receiveAfter(this.delayMs, end, frame, hops);
-    else end.receive(frame, hops);
+    } else if (this.delayMs > 0) {
+      this.#receiveAfter(this.delayMs, end, frame, hops);
+    } else {
+      end.receive(frame, hops);
+    }
   }
 
   #randomFor({ bytes, packet }: Frame): Random {
@@ -256,8 +264,9 @@ export class Cable {
 
   #loses(frame: Frame, end: EndIndex): boolean {
     let passes = 1;
-    for (const { percent, towards, isOnlyLarge } of this.#losses)
+    for (const { percent, towards, isOnlyLarge } of this.#losses) {
       if (towards.includes(end) && (!isOnlyLarge || isLarge(frame))) passes *= 1 - percent / 100;
+    }
     if (passes === 1) return false;
     const trace = frame.packet?.trace;
     if (trace === undefined || trace.chance === null) return this.#randomFor(frame).unit() >= passes;
@@ -284,8 +293,9 @@ function occursWithChance(random: Random, percent: number): boolean {
  */
 function damaged(frame: Frame, random: Random): Frame | null {
   const content = frame.datagram?.content;
-  if (content instanceof Uint8Array)
+  if (content instanceof Uint8Array) {
     return { ...frame, datagram: { ...frame.datagram!, content: flipped(content, 0, random) } };
+  }
   if (frame.etherType !== ETHERTYPE_POLL) return null;
   return { ...frame, bytes: flipped(frame.bytes, ETHERNET_HEADER_LENGTH, random) };
 }

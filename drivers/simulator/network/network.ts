@@ -64,16 +64,19 @@ export function buildNetwork(network: Network, scenario: Scenario, clusterOf: (n
       ),
     );
   }
-  for (const [n, name] of Object.keys(topology.nodes).entries())
+  for (const [n, name] of Object.keys(topology.nodes).entries()) {
     createNode(network, scenario, clusterOf(name), name, n);
+  }
   for (const name of topology.cables ?? []) switchOf(network, name).isDirectCable = true;
   for (const [name, plan] of Object.entries(topology.fences)) network.fences.set(name, new FenceDevice(network, plan));
   for (const [n, name] of Object.keys(topology.clients).entries()) createClient(network, scenario, name, n);
   for (const [name, port] of network.ports) port.untaggedVlan = topology.untagged?.[name];
-  if (topology.arbiter !== undefined)
+  if (topology.arbiter !== undefined) {
     network.arbiter = new Arbiter(network.hosts.get(topology.arbiter) ?? clientOf(network, topology.arbiter).host);
-  if (Object.keys(topology.nodes).some((name) => hasDiskArbiter(clusterOf(name))))
+  }
+  if (Object.keys(topology.nodes).some((name) => hasDiskArbiter(clusterOf(name)))) {
     network.sharedDisk = new SharedDisk(network.sim);
+  }
   connectSerialLine(network, clusterOf);
 }
 
@@ -82,8 +85,9 @@ function connectSerialLine(network: Network, clusterOf: (node: string) => Cluste
   const hosts = [...network.hosts.values()];
   const [first, second] = hosts;
   const serials = hosts.map(({ name }) => clusterOf(name).nodes.find((node) => node.name === name)?.serial);
-  if (hosts.length === 2 && serials[0] && serials[1])
+  if (hosts.length === 2 && serials[0] && serials[1]) {
     network.serial = new SerialWire(network.sim, serials[0].baud, [first!, second!]);
+  }
 }
 
 /** Returns whether the arbiter that the configuration names, if any, exists in this network and runs. */
@@ -117,11 +121,12 @@ function createNode(network: Network, scenario: Scenario, cluster: Cluster, name
   for (const [i, [lag, made]] of Object.entries(own).entries()) {
     const ends = made.ports.map((nic) => [nic, portOf(network, host, nic, nodes[name]![nic]!)] as const);
     host.bond(lag, `02:ba:70:02:${hex(n + 1)}:${hex(i)}`, Object.fromEntries(ends), made);
-    if (made.kind === 'lacp')
+    if (made.kind === 'lacp') {
       formAggregate(
         ends.map(([, port]) => port),
         made.hash ?? 0,
       );
+    }
   }
   for (const [i, [nic, to]] of Object.entries(nodes[name]!).entries()) {
     if (!ports.includes(nic)) plug(network, host, nic, to, `02:ba:70:00:${hex(n + 1)}:${hex(i)}`, cards === 'physical');
@@ -129,8 +134,9 @@ function createNode(network: Network, scenario: Scenario, cluster: Cluster, name
   for (const [vlan, { on, id }] of Object.entries(scenario.topology.vlans?.[name] ?? {})) {
     const lower = host.nics.get(on)!;
     host.addVlan(vlan, lower, id);
-    for (const nic of own[on]?.ports ?? [on])
+    for (const nic of own[on]?.ports ?? [on]) {
       network.ports.get(`${name}.${nic}`)!.taggedVlans = [...lower.vlans.keys()];
+    }
   }
   for (const [nic, pauseMs] of Object.entries(countPauses?.[name] ?? {})) host.nics.get(nic)!.countPauseMs = pauseMs;
   network.boots.set(name, () => applyBootConfig(host, scenario, cluster));
@@ -142,8 +148,9 @@ export function createClonedHost(network: Network, scenario: Scenario, cluster: 
   const { nodes, cards } = scenario.topology;
   const host = new Host(network.sim, name);
   const n = Object.keys(nodes).indexOf(name);
-  for (const [i, [nic, to]] of Object.entries(nodes[name]!).entries())
+  for (const [i, [nic, to]] of Object.entries(nodes[name]!).entries()) {
     host.plug(nic, `02:ba:70:03:${hex(n + 1)}:${hex(i)}`, switchOf(network, to).port(), cards === 'physical');
+  }
   applyBootConfig(host, scenario, cluster);
   return host;
 }
@@ -171,8 +178,9 @@ function createClient(network: Network, scenario: Scenario, name: string, n: num
   network.clients.set(name, client);
   plug(network, client.host, CLIENT_NIC, to, `02:ba:70:01:${hex(n + 1)}:00`, false);
   for (const text of addresses) addBootAddress(client.host, CLIENT_NIC, text);
-  if (gateway !== undefined)
+  if (gateway !== undefined) {
     client.host.routes.put(parseRoute(`default via ${gateway} dev ${CLIENT_NIC} onlink`), 'add');
+  }
 }
 
 function plug(network: Network, host: Host, nic: string, to: string, mac: string, physical: boolean): void {
@@ -216,9 +224,11 @@ function addBootAddress(host: Host, nic: string, text: string): void {
 }
 
 function addBootAddresses(host: Host, cluster: Cluster): void {
-  for (const net of cluster.nodes.find((node) => node.name === host.name)?.nets ?? [])
-    for (const prefix of net.addresses)
+  for (const net of cluster.nodes.find((node) => node.name === host.name)?.nets ?? []) {
+    for (const prefix of net.addresses) {
       if (host.nics.has(net.primary)) addBootAddress(host, net.primary, `${prefix.address}/${prefix.prefixLength}`);
+    }
+  }
 }
 
 /** Adds a permanent neighbor in the syntax of `ip neigh add`, such as `10.77.0.9 lladdr 02:00:00:00:00:09 dev eth0`. */

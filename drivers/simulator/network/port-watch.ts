@@ -21,8 +21,9 @@ export class MacLocationTracker {
       let stays = this.#stays.get(key);
       if (stays === undefined) this.#stays.set(key, (stays = []));
       const last = stays.at(-1);
-      if (last && this.#cables.get(key) === cable) last.toMs = now;
-      else {
+      if (last && this.#cables.get(key) === cable) {
+        last.toMs = now;
+      } else {
         this.#cables.set(key, cable);
         const fresh = { mac, node, nic, fromMs: now, toMs: now };
         stays.push(fresh);

@@ -32,8 +32,9 @@ export function connectRouter(
     const code = host.routes.put(parseRoute(line), 'add');
     if (code) throw new Error(`the simulated router rejected the route "${line}": ${code}`);
   }
-  for (const [name, { switch: to, gateway }] of Object.entries(clients))
+  for (const [name, { switch: to, gateway }] of Object.entries(clients)) {
     if (gateway === undefined) addDefaultRoutes(network.clients.get(name)!.host, plan.ports[to] ?? []);
+  }
   const router = (network.router = new SimulatedRouter(host, plan));
   for (const node of network.hosts.values()) {
     const cluster = clusterOf(node.name);

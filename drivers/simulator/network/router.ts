@@ -88,8 +88,9 @@ export class SimulatedRouter {
     const nextHop = this.#nextHop((frame.datagram ?? frame.packet)!.destination);
     const route = nextHop === undefined ? null : this.host.routes.lookup(nextHop);
     const relayed = (frame.relayed ?? 0) + 1;
-    if (route !== null && relayed <= HOPS_MAX)
+    if (route !== null && relayed <= HOPS_MAX) {
       this.#send(route.nic, route.gateway, { ...frame, relayed, origin: frame.origin ?? frame.source });
+    }
   }
 
   /** Sends the frame to the neighbor. It waits for address resolution, unless its packet is only being traced. */

@@ -157,8 +157,9 @@ export class SerialWire {
     if (this.noise === 0) return frame;
     const received: number[] = [];
     for (const byte of frame) {
-      if (this.#random.unit() >= this.noise) received.push(byte);
-      else {
+      if (this.#random.unit() >= this.noise) {
+        received.push(byte);
+      } else {
         const what = this.#random.unit();
         if (what < 0.6) received.push(byte ^ (1 << Math.floor(this.#random.unit() * 8)));
         else if (what < 0.8) received.push(byte, Math.floor(this.#random.unit() * 256));

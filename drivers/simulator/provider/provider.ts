@@ -91,12 +91,14 @@ export class SimulatedProvider {
   }
 
   #accept(claim: ProviderRequest): void {
-    if ([...this.#faults].some((it) => it.fault === 'provider-late' && it.node === claim.node)) this.#late.push(claim);
-    else
+    if ([...this.#faults].some((it) => it.fault === 'provider-late' && it.node === claim.node)) {
+      this.#late.push(claim);
+    } else {
       this.#after(this.delays.takes, 0, () => {
         this.pendingClaims--;
         this.#assign(claim);
       });
+    }
   }
 
   #assign({ address, node }: Omit<ProviderRequest, 'action'>): void {

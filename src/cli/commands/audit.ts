@@ -74,17 +74,19 @@ export default class Audit extends FaultAnalysisCommand {
 
   private async criteria(limit: string | undefined, path: string | undefined): Promise<AcceptanceCriteria> {
     const maxDowntimeMs = limit === undefined ? undefined : parseDuration(limit);
-    if (maxDowntimeMs === null)
+    if (maxDowntimeMs === null) {
       throw new CommandFailure(
         `--max-downtime: "${limit!}" is not a duration. Write one such as 5s or 500ms.`,
         EXIT.usage,
       );
+    }
     // The faults that a running cluster has now would make it look worse than any file.
-    if (path !== undefined && !this.hasConfigFlag())
+    if (path !== undefined && !this.hasConfigFlag()) {
       throw new CommandFailure(
         '--against compares two configuration files. Name the new one with --config.',
         EXIT.usage,
       );
+    }
     return {
       ...(maxDowntimeMs !== undefined && { maxDowntimeMs }),
       ...(path !== undefined && { against: { path, situation: await this.situationOfFile(path) } }),

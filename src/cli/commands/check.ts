@@ -82,13 +82,14 @@ export default class Check extends BatonCommand {
       fencing: { findings: [], setups: [], traits: [] },
     };
     // Import the host checks only on demand, because loading them accounts for half the time of checking a short file.
-    if (flags.host)
+    if (flags.host) {
       Object.assign(
         result,
         await (
           await import('../../host/host-check.js')
         ).checkHostAndFiles(file, cluster, findOwnNode(cluster, flags.node, flags['state-dir']).name),
       );
+    }
     for (const pkg of cluster.packages) {
       const found = await checkRouteSyntax(pkg, 'any-host');
       result.programs.push(...found.filter(({ text }) => !result.programs.some((known) => known.text === text)));
@@ -108,8 +109,9 @@ export default class Check extends BatonCommand {
       else this.logToStderr(`baton: ${text}; ${fix}`);
     }
     const errorCount = fileErrors.length + findings.filter(({ severity }) => severity === 'error').length;
-    if (errorCount > 0) process.exitCode = EXIT.usage;
-    else {
+    if (errorCount > 0) {
+      process.exitCode = EXIT.usage;
+    } else {
       const packages = cluster.packages.length;
       const size = [pluralize(cluster.nets.length, 'network'), pluralize(cluster.nodes.length, 'node')];
       if (packages > 0) size.push(pluralize(packages, 'package'));

@@ -29,10 +29,11 @@ export default class Console extends BatonCommand {
     const { flags } = await this.parse(Console);
     const { cluster } = readClusterFile(flags.config);
     const page = cluster.console;
-    if (page === undefined)
+    if (page === undefined) {
       throw new CommandFailure(
         `${flags.config} does not enable the web console\nAdd the following line to the file, then run "baton apply":\nconsole: { listen: '127.0.0.1:7780' }`,
       );
+    }
     const key = readClusterKeys(cluster.key).at(-1)!;
     const accessFor = (right: AccessLevel): Access => {
       const token = deriveConsoleToken(key, cluster.name, right);
@@ -44,17 +45,19 @@ export default class Console extends BatonCommand {
       return { watch };
     }
     const access = { watch, ...(page.control && { steer: accessFor('steer') }) };
-    for (const [right, { urls }] of Object.entries(access))
+    for (const [right, { urls }] of Object.entries(access)) {
       for (const url of urls) this.log(`${right === 'watch' ? 'read-only' : 'admin    '}  ${url}`);
+    }
     const { host, port } = splitHostAndPort(page.listen);
-    if (listensOnLoopback(page))
+    if (listensOnLoopback(page)) {
       this.logLines(
         `\nTo open the console from another machine, forward the port first: ssh -L ${port}:${host === '::1' ? '[::1]' : host}:${port} NODE`,
       );
-    else if (page.cert === undefined)
+    } else if (page.cert === undefined) {
       this.logToStderr(
         'baton: the console uses plain HTTP, so anyone who can capture network traffic can read the token. To use HTTPS, set console.cert and console.key.',
       );
+    }
     return access;
   }
 }

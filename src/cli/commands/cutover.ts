@@ -45,10 +45,11 @@ export default class Cutover extends BatonCommand {
     const { flags } = await this.parse(Cutover);
     if (process.getuid?.() !== 0) throw new CommandFailure('this command starts and stops services. Run it as root.');
     const { cluster } = readClusterFile(flags.config);
-    if (floatingAddresses(cluster).length === 0)
+    if (floatingAddresses(cluster).length === 0) {
       throw new CommandFailure(
         `${flags.config} has no virtual IP. To create the packages, run: baton import ${shellWord((await inspectKeepalived()).config)} --write`,
       );
+    }
     if (!flags.back) readClusterKeys(cluster.key);
     const runDir = flags['run-dir'];
     const self = findOwnNode(cluster, flags.node ?? (await readStatus({ runDir }))?.node, flags['state-dir']);

@@ -60,10 +60,11 @@ export default class Discover extends GenerateConfigCommand {
     const write = `baton discover${cluster}${nets}${node}${config} --write`;
     const exists = existsSync(flags.config);
     const replace = `to replace the whole file, including any other nodes and packages in it, run: ${write} --force`;
-    if (flags.write && exists && !flags.force)
+    if (flags.write && exists && !flags.force) {
       throw new CommandFailure(
         `${flags.config} already exists and was not changed\nto see the new file and copy parts of it, run the command without --write\n${replace}`,
       );
+    }
     const draft = await this.generateInitialConfig(flags.config, flags.node, {
       cluster: flags.cluster,
       wishes,
@@ -77,8 +78,9 @@ export default class Discover extends GenerateConfigCommand {
       this.logToStderr(`nothing was written; ${save}`);
       return done;
     }
-    if (draft.notes.length > 0)
+    if (draft.notes.length > 0) {
       this.logToStderr(`note: if you change the interfaces, generate the file again by running: ${write} --force`);
+    }
     const { key, nodes } = parseCluster(draft.text);
     // The suggested commands use this node's IP address, because the other servers may be unable to resolve its name.
     const { address } = nodes[0]!.nets[0]!.addresses[0]!;

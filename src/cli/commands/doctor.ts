@@ -36,8 +36,9 @@ export default class Doctor extends BatonCommand {
 
   async run(): Promise<Diagnosis[]> {
     const { flags } = await this.parse(Doctor);
-    if (flags.config === DEFAULT_PATHS.config.preset && isOnlyTieBreaker())
+    if (flags.config === DEFAULT_PATHS.config.preset && isOnlyTieBreaker()) {
       return this.report(await diagnoseTieBreakerHost());
+    }
     const { cluster, problem } = await readFileOrStoredCluster(flags.config, flags['state-dir']);
     const daemon = await statusIfAny(flags['run-dir']);
     const self = findOwnNode(cluster, flags.node ?? daemon?.status.node, flags['state-dir']);
@@ -51,11 +52,13 @@ export default class Doctor extends BatonCommand {
     found.push(...findings.map((finding) => ({ what: 'file-unsafe', ...finding })));
     found.push(...checkWorldReadableSecrets(flags.config, cluster).map((finding) => ({ what: 'secret', ...finding })));
     found.push(...diagnoseNodeVersion());
-    if (daemon !== null)
+    if (daemon !== null) {
       found.push(...diagnoseHiddenProcesses(daemon), ...diagnoseSwap(daemon.pid), ...(await diagnoseRenewal(daemon)));
+    }
     const fix = `correct the file or, to restore the active configuration, run: baton file show > ${shellWord(flags.config)}`;
-    if (problem !== null) found.unshift({ what: 'file-not-applied', severity: 'error', text: problem, fix });
-    else if (daemon?.status.alarms.some(({ what }) => what === 'file-not-applied')) {
+    if (problem !== null) {
+      found.unshift({ what: 'file-not-applied', severity: 'error', text: problem, fix });
+    } else if (daemon?.status.alarms.some(({ what }) => what === 'file-not-applied')) {
       const text = `batond started without ${flags.config}, and runs the active configuration instead`;
       found.unshift({ what: 'file-not-applied', severity: 'warning', text, fix: `run "baton apply", or ${fix}` });
     }

@@ -101,8 +101,9 @@ export default class Drill extends BatonCommand {
         ? this.drill(control, cluster, pkg, flags)
         : this.schedule(control, pkg, path, flags);
     }).finally(() => this.#progress.end());
-    for (const line of 'legs' in result ? formatDrillResult(result, colorizerFor(process.stdout)) : [result.text])
+    for (const line of 'legs' in result ? formatDrillResult(result, colorizerFor(process.stdout)) : [result.text]) {
       this.log(line);
+    }
     if (!result.ok) process.exitCode = EXIT.refused;
     return result;
   }
@@ -127,8 +128,9 @@ export default class Drill extends BatonCommand {
     );
     if (flags['dry-run']) return drill.dryRun();
     return runInterruptible((signal) => drill.run(signal)).catch((error: unknown) => {
-      if (error instanceof NoDaemon)
+      if (error instanceof NoDaemon) {
         error.message += `\nThe drill was interrupted, and the cluster handles ${pkg.name} as it does after any failure of batond. To see where the package is running, run: baton status`;
+      }
       throw error;
     });
   }
@@ -141,10 +143,11 @@ export default class Drill extends BatonCommand {
   ): Promise<DrillScheduleResult> {
     // Refuse if the configuration file on disk differs from the active one, because saving the schedule would also
     // activate any unfinished edits in it.
-    if ((await control.status()).diskFile !== undefined)
+    if ((await control.status()).diskFile !== undefined) {
       throw new CommandFailure(
         `the schedule was not changed, because ${path} differs from the active configuration. To see the differences, run: baton file diff`,
       );
+    }
     const before = await readTrustedClusterFile(path, flags['state-dir']);
     const keys = flags.every === 'never' ? null : drillConfigFromFlags(flags);
     const file = parseClusterFile(withDrillSchedule(before.text, name, keys), `${path} with the new drill schedule`);
@@ -159,8 +162,9 @@ export default class Drill extends BatonCommand {
     this.#progress.show('Checking the configuration on every node');
     const options = { ...flags, rehearsal: false, triesCommands: false };
     const problems = whyConfigPlanIsBlocked(await planConfigChange(control, path, file, options));
-    if (problems.length > 0)
+    if (problems.length > 0) {
       throw new CommandFailure([...problems.map(escapeControlCharacters), 'nothing was changed'].join('\n'));
+    }
     if (flags['dry-run']) return { ok: true, text: `dry run, with this change: ${text}`, ...next };
     const { data } = throwIfRefused(await control.file(flags['run-dir'], { does: 'apply', text: file.text }));
     const revision = (data as { number: number }).number;

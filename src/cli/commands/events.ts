@@ -75,8 +75,9 @@ export default class Events extends BatonCommand {
         ...status.packages.map(({ name }) => name),
         ...past.flatMap((line) => line.package ?? []),
       ]);
-      if (flags.package !== undefined && !names.has(flags.package))
+      if (flags.package !== undefined && !names.has(flags.package)) {
         throw new CommandFailure(unknownNameMessage('package', flags.package, [...names]), EXIT.usage);
+      }
       const isShown = (line: JournalLine): boolean =>
         (showsAll || !isDetailEvent(line)) && matchesFilter(line, filter, status);
       const matching = past.filter(isShown);

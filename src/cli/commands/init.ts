@@ -142,8 +142,9 @@ export default class Init extends GenerateConfigCommand {
     const endsContainer = process.pid === 1;
     const starts = !wasRunning && !flags['no-start'] && !endsContainer;
     await allOrNothing(async (undo) => {
-      if (before === null) createFiles(self.config, draft.text, cluster.key, undo);
-      else if (draft.text !== before) {
+      if (before === null) {
+        createFiles(self.config, draft.text, cluster.key, undo);
+      } else if (draft.text !== before) {
         replaceFileSync(self.config, draft.text);
         undo.add('the new file may be active', async () => {
           replaceFileSync(self.config, before);
@@ -156,8 +157,9 @@ export default class Init extends GenerateConfigCommand {
       if (starts) await this.start(cluster, self, undo);
       else if (wasRunning && draft.text !== before) await this.apply(self);
     });
-    if (endsContainer && !wasRunning)
+    if (endsContainer && !wasRunning) {
       this.log('batond was not started, because this container ends now. Start one with the command "baton daemon".');
+    }
     if (starts || (wasRunning && draft.text !== before)) await waitUntilSettled(cluster, self);
     return { ...draft, written: self.config, protection: await this.reportProtection(cluster, self) };
   }
@@ -171,20 +173,22 @@ export default class Init extends GenerateConfigCommand {
       const lacksAddress = error instanceof Errors.CLIError && 'args' in error;
       throw lacksAddress ? new CommandFailure(BOTH_FORMS, EXIT.usage) : error;
     });
-    if (isMonitor && argv.length > 0)
+    if (isMonitor && argv.length > 0) {
       throw new CommandFailure(
         `--monitor takes no address, but found "${String(argv[0])}"\nTo watch only some networks, name each with --interface. To serve a virtual IP, omit --monitor.`,
         EXIT.usage,
       );
+    }
     return { argv: argv as string[], flags };
   }
 
   private async draftNewFile(request: InitRequest): Promise<ConfigDraft> {
     const key = join(dirname(request.self.config), 'cluster.key');
-    if (isPathTaken(key))
+    if (isPathTaken(key)) {
       throw new CommandFailure(
         `${key} already exists, and "baton init" did not write it\nIf no cluster needs that key, remove it and retry.`,
       );
+    }
     await assertNoEarlierCluster(request.self);
     return request.isMonitor ? this.draftMonitorFile(request, key, []) : this.draftFile(request, key, []);
   }
@@ -252,8 +256,9 @@ export default class Init extends GenerateConfigCommand {
     if (present.packages.length === 0) return this.refuseWithMissingLines(text, present, request);
     if (!isCreatedByInit(text)) refuseFile(self, NOT_FROM_INIT);
     const difference = findOtherAddresses(present, request);
-    if (difference !== null && isUneditedSinceInit(text))
+    if (difference !== null && isUneditedSinceInit(text)) {
       return this.draftFile({ ...request, cluster: present.name }, present.key, virtualIpsOn(present, self.name));
+    }
     if (difference !== null) refuseFile(self, `already exists, with ${difference}`);
     const draft = { text: withChecks(text, request.checks), notes: [] };
     this.assertValid(draft);
@@ -264,13 +269,15 @@ export default class Init extends GenerateConfigCommand {
 
   private async draftMonitorAgain(text: string, present: Cluster, request: InitRequest): Promise<ConfigDraft> {
     const { self } = request;
-    if (present.packages.length > 0)
+    if (present.packages.length > 0) {
       refuseFile(self, 'already exists, with packages. That cluster watches its links too');
+    }
     if (request.wantsStandby) await this.refuseLaterStandby(present, self.name);
     const listed = present.nodes.find(({ name }) => name === self.name)!;
     // A new survey would take a standby interface that is in use for the primary.
-    if (isUneditedSinceInit(text) && !hasStandby(listed))
+    if (isUneditedSinceInit(text) && !hasStandby(listed)) {
       return this.draftMonitorFile({ ...request, cluster: present.name }, present.key, listed.nets);
+    }
     const otherNics = findOtherWatchedNics(present, request);
     if (otherNics !== null) refuseFile(self, `already exists, with ${otherNics}`);
     return { text, notes: [] };
@@ -285,10 +292,11 @@ export default class Init extends GenerateConfigCommand {
     await assertChecksAreLocal(parseCluster(result), self.name);
     const offline =
       (await readStatus(self))?.peers.flatMap(({ node, health }) => (health === 'alive' ? [] : node)) ?? [];
-    if (offline.length > 0 && present.nodes.length > 2)
+    if (offline.length > 0 && present.nodes.length > 2) {
       notes.push(
         `warning: the package first starts when all nodes are online, so start or remove ${joinWithAnd(offline)}`,
       );
+    }
     const last = [...notes, 'Nothing was changed. After the edit, run: baton apply'];
     if (this.jsonEnabled()) throw new CommandFailure([instruction, lines, ...last].join('\n'));
     this.logToStderr(instruction);

@@ -63,19 +63,21 @@ export default class Keygen extends BatonCommand {
       await requireNewKeyOnTieBreaker(flags.config, file);
     }
     const result = flags.finish ? this.finish(file, flags['dry-run']) : this.rotate(file, flags['dry-run'], flags.out);
-    if (result.made && hasTieBreaker(flags.config))
+    if (result.made && hasTieBreaker(flags.config)) {
       this.log(
         `The tie-breaker ${flags.finish ? 'still accepts the old key' : 'needs the new key too'}. Run on its host: ${JOIN_COMMAND}`,
       );
+    }
     return result;
   }
 
   private make(file: string, dryRun: boolean): KeygenResult {
     if (dryRun) {
-      if (existsSync(file))
+      if (existsSync(file)) {
         throw new CommandFailure(
           `${file} already exists and was not changed. Keep using that key, or choose another file with --out.`,
         );
+      }
       this.log(`A new key would be written to ${file}.`);
       return { file, made: false, keys: [] };
     }
@@ -118,8 +120,9 @@ export default class Keygen extends BatonCommand {
   private async requireNewKeyOnAllNodes(file: string, runDir: string): Promise<void> {
     const { keys } = (await this.withDaemon(runDir, (control) => control.status())).status;
     const why = rotationBlocker(file, keys);
-    if (why !== null)
+    if (why !== null) {
       throw new CommandFailure(`${why}\nTo finish anyway, for example because a node will never return, add --force.`);
+    }
   }
 }
 
@@ -142,10 +145,11 @@ async function requireNewKeyOnTieBreaker(config: string, file: string): Promise<
   if (!existsSync(config)) return;
   const keys = withErrorsAsFailure(() => readClusterKeys(file));
   const problem = await prepareTieBreakerForNewKey(readClusterFile(config).cluster, keys);
-  if (problem !== null)
+  if (problem !== null) {
     throw new CommandFailure(
       `${problem.text}; ${problem.fix}\nTo finish anyway, without the tie-breaker's vote, add --force.`,
     );
+  }
 }
 
 /** With --out, the key can be rotated without a valid configuration file. */
@@ -160,12 +164,15 @@ function hasTieBreaker(config: string): boolean {
 /** Returns the reason why the rotation cannot finish yet, or null if every node accepts the new key. */
 function rotationBlocker(file: string, keys: ClusterKeysStatus): string | null {
   const present = withErrorsAsFailure(() => readClusterKeys(file)).map(keyId);
-  if (present.length > 1 && present.join() !== keys.file.join())
+  if (present.length > 1 && present.join() !== keys.file.join()) {
     return `batond has not reloaded ${file} yet, and is still using ${keys.file.join(' and ')}. Retry in a second, or check "baton status".`;
-  if (keys.lacking.length > 0)
+  }
+  if (keys.lacking.length > 0) {
     return `the new key ${present.at(-1)!} is missing on ${keys.lacking.join(', ')}. Copy ${file} there.`;
-  if (keys.unheard.length > 0)
+  }
+  if (keys.unheard.length > 0) {
     return `no heartbeat has arrived from ${keys.unheard.join(', ')}, which may have only the old key. Copy ${file} there, and wait until every node is online.`;
+  }
   return null;
 }
 

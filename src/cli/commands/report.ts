@@ -46,19 +46,21 @@ export default class Report extends BatonCommand {
     const { args, flags } = await this.parse(Report);
     const from = parseTimeFlag('since', flags.since);
     const to = flags.until === undefined ? Infinity : parseTimeFlag('until', flags.until);
-    if (from >= Math.min(to, Date.now()))
+    if (from >= Math.min(to, Date.now())) {
       throw new CommandFailure(`--since (${flags.since}) must be in the past and earlier than --until`, EXIT.usage);
+    }
     const { lines, unread } = await loadUptimeLog(flags['state-dir']);
     const daemon = await this.statusIfAny(flags['run-dir']);
     const status = daemon?.status;
     const now = Date.now();
-    if (daemon && isUptimeLogCurrent(daemon, lines))
+    if (daemon && isUptimeLogCurrent(daemon, lines)) {
       lines.push({
         event: 'alive',
         node: daemon.status.node,
         at: daemon.status.now,
         time: new Date(now).toISOString(),
       });
+    }
     const computed = computeReport(
       lines,
       { from, to, now },
@@ -70,8 +72,9 @@ export default class Report extends BatonCommand {
       throw new CommandFailure(unknownNameMessage('package', args.name, known), EXIT.usage);
     }
     const report = { ...computed, ...(status && { cluster: status.cluster }), packages, unreadLines: unread };
-    for (const line of formatReport(report, colorizerFor(process.stdout), flags.all ? Infinity : ROWS_SHOWN))
+    for (const line of formatReport(report, colorizerFor(process.stdout), flags.all ? Infinity : ROWS_SHOWN)) {
       this.log(line);
+    }
     if (flags.html !== undefined) {
       const { renderReportPage: pageOfReport } = await import('../../uptime/page.js');
       this.log(`Wrote the report to ${await writeHtmlPage(pageOfReport(report), flags.html, 'report.html')}`);

@@ -30,10 +30,11 @@ export default class Rollback extends ApplyConfigCommand {
     const history = new RevisionHistory(flags['state-dir']);
     const target =
       args.revision === undefined ? earlierRevisions(history.revisions).at(-1) : history.revision(args.revision);
-    if (target === undefined)
+    if (target === undefined) {
       throw new CommandFailure(
         'this node has no earlier configuration to roll back to\nTo list the revisions, run: baton file log',
       );
+    }
     const name = `revision ${target.number}`;
     const chosen = { name, file: parseClusterFile(await history.text(target), name) };
     if (flags['dry-run']) {

@@ -53,11 +53,12 @@ export default class Status extends BatonCommand {
       return undefined;
     }
     const paint = colorizerFor(process.stdout);
-    if (flags.watch && !this.jsonEnabled())
+    if (flags.watch && !this.jsonEnabled()) {
       await watchScreen(async () => {
         const latest = await this.withDaemon(runDir, (control) => control.status());
         return statusText(latest, paint, { ...terminalSize(), isVerbose: flags.verbose });
       }, this.withPathFlags);
+    }
     const daemon = await this.withDaemon(runDir, (control) => control.status()).catch(async (error: unknown) => {
       throw error instanceof NotRunning ? await withGateAdvice(error, flags.config, flags['state-dir']) : error;
     });
@@ -65,8 +66,9 @@ export default class Status extends BatonCommand {
     if (flags.check) {
       const problems = diagnose(daemon.status);
       for (const line of checkText(problems)) this.logToStderr(line);
-      if (problems.length > 0)
+      if (problems.length > 0) {
         process.exitCode = daemon.status.membership?.quorum === false ? EXIT.noQuorum : EXIT.degraded;
+      }
     }
     for (const line of statusText(daemon, paint, options)) this.log(line);
     return buildStatusDocument(daemon, Date.now());

@@ -58,12 +58,13 @@ export default class Support extends BatonCommand {
       const names = missing.filter(({ why }) => why === reason).map(({ name }) => name);
       this.log(`${paint.warn('Could not include')} ${names.join(', ')}: ${reason}`);
     }
-    if (!secretsKnown)
+    if (!secretsKnown) {
       this.log(
         paint.warn(
           'The configuration file is invalid or unreadable, so some passwords may not have been removed from the archive.',
         ),
       );
+    }
     this.log(
       paint.dim('The archive contains host names and addresses from your network. Review it before you share it.'),
     );

@@ -68,12 +68,15 @@ export default class Test extends BatonCommand {
   async run(): Promise<TestResult> {
     const { flags } = await this.parse(Test);
     const { cluster, isRedacted } = await readConfigOrAskDaemon(flags.config, flags['run-dir']);
-    if (isRedacted && cluster.fenceAgents.length > 0)
+    if (isRedacted && cluster.fenceAgents.length > 0) {
       this.logToStderr(`baton: the fence agents are not tested, because this user cannot read ${flags.config}`);
-    else if (cluster.fenceAgents.length > 0) await requireTrustedCommands(flags.config, cluster, flags['state-dir']);
+    } else if (cluster.fenceAgents.length > 0) {
+      await requireTrustedCommands(flags.config, cluster, flags['state-dir']);
+    }
     const nets = cluster.nets.map(({ name }) => name);
-    if (flags.net !== undefined && !nets.includes(flags.net))
+    if (flags.net !== undefined && !nets.includes(flags.net)) {
       throw new CommandFailure(unknownNameMessage('network', flags.net, nets), EXIT.usage);
+    }
     const control = await this.connect(flags['run-dir']).catch((error: unknown) => {
       if (!(error instanceof NoDaemon)) throw error;
       this.logToStderr(`baton: ${error.message.split('\n')[0]!}`);

@@ -65,17 +65,19 @@ export default class WhatIf extends FaultAnalysisCommand {
   private faults(given: string[], at: string | undefined): TimedFault[] {
     const joined = given.join(' ');
     const faultTexts = !given.every(isFault) && isFault(joined) ? [joined] : given;
-    if (faultTexts.length === 0)
+    if (faultTexts.length === 0) {
       throw new CommandFailure(
         'no fault was specified. Put each fault in quotes, for example: baton what-if "power-off alpha"',
         EXIT.usage,
       );
+    }
     const times = at === undefined ? faultTexts.map(() => 0) : at.split(',').map((text) => this.parseTime(text));
-    if (times.length !== faultTexts.length)
+    if (times.length !== faultTexts.length) {
       throw new CommandFailure(
         `--at needs one time for each fault (times given: ${times.length}, faults given: ${faultTexts.length})`,
         EXIT.usage,
       );
+    }
     const first = Math.min(...times);
     return faultTexts.flatMap((line, i) => splitFaultLine(line).map((fault) => ({ at: times[i]! - first, fault })));
   }

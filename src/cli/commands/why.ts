@@ -103,8 +103,9 @@ export default class Why extends BatonCommand {
     known.push(...networkNames(status), status.node, ...status.peers.map(({ node }) => node));
     if (status.membership?.arbiter !== undefined) known.push('arbiter');
     known.push('key', ...status.nics.flatMap(({ ports = [] }) => ports.map((it) => it.nic)));
-    for (const { node, nicHealth = {} } of status.peers)
+    for (const { node, nicHealth = {} } of status.peers) {
       known.push(...Object.keys(nicHealth).map((name) => `${node}/${name}`));
+    }
     const peer = status.peers.find(({ node }) => node === subject);
     const isNode = peer !== undefined || subject === status.node;
     const hasNoDecisions = isNode || subject === 'arbiter';
@@ -125,22 +126,27 @@ export default class Why extends BatonCommand {
     if (pkg !== undefined) for (const line of packageDetailText(pkg, status, paint, flags.verbose)) this.log(line);
     if (peer !== undefined) for (const line of peerDetailText(peer, status, paint)) this.log(line);
     if (subject === 'arbiter') for (const line of arbiterText(status, paint)) this.log(line);
-    if (subject === status.node)
+    if (subject === status.node) {
       this.log(`${paint.bold(subject)}  this node; batond has been running for ${formatTimeSpan(daemon.uptimeMs)}`);
+    }
     const avoided = avoidancesOf(subject, status);
     // The details of a NIC include its avoidances.
     if (nic === undefined) for (const it of avoided) this.log(`  avoided   ${paint.warn(avoidanceText(it))}`);
     const shown = decisions.filter((it) => isDecisionShown(it, status, flags.verbose));
     if (nic !== undefined || pkg !== undefined || (isNetwork && shown.length > 0)) this.log();
-    if (decisions.length === 0 && !hasNoDecisions && !isNetwork)
+    if (decisions.length === 0 && !hasNoDecisions && !isNetwork) {
       this.log(`No decisions about ${subject} have been recorded since batond started on ${status.node}.`);
-    if (shown.length > MAX_LINES_SHOWN)
+    }
+    if (shown.length > MAX_LINES_SHOWN) {
       this.log(
         paint.dim(`Showing the last ${MAX_LINES_SHOWN} of ${shown.length} decisions. Use --json to see all of them.`),
       );
-    for (const decision of shown.slice(-MAX_LINES_SHOWN))
-      for (const line of decisionText(decision, status.now, paint, flags.verbose, statesItsCause(decision, status)))
+    }
+    for (const decision of shown.slice(-MAX_LINES_SHOWN)) {
+      for (const line of decisionText(decision, status.now, paint, flags.verbose, statesItsCause(decision, status))) {
         this.log(line);
+      }
+    }
     const when = hasNoDecisions ? 'Recent' : 'Earlier';
     const shownEvents = events.filter((it) => flags.verbose || !isDetailEvent(it)).slice(-MAX_LINES_SHOWN);
     if (shownEvents.length > 0) this.logLines(`\n${when} events from the event log of ${status.node}:`);

@@ -136,14 +136,16 @@ function refuseWhileServedElsewhere(status: NodeStatus, hasAddresses: boolean): 
 /** Stops batond and deletes the gate. With `keepsAddresses`, batond exits as for a restart, which leaves everything in place. */
 export async function stopBatond(context: CutoverContext, keepsAddresses: boolean): Promise<void> {
   const pid = await run('systemctl', 'show', '--value', '--property=MainPID', 'batond.service');
-  if (pid === '0' && (await readStatus(context)) !== null)
+  if (pid === '0' && (await readStatus(context)) !== null) {
     throw new CommandFailure('batond was not started by systemd. Stop it yourself, and repeat this command.');
+  }
   try {
     if (keepsAddresses) await writeDropIn(KEEP_ADDRESSES_FILE, 'KillSignal=SIGHUP');
     await whileHandingBack(context.runDir, () => run('systemctl', 'stop', 'batond.service'));
     const outcome = await removeGateTables();
-    if (!outcome.ok)
+    if (!outcome.ok) {
       throw new CommandFailure(`the gate cannot be deleted: ${'text' in outcome ? outcome.text : outcome.why}`);
+    }
   } finally {
     await writeDropIn(KEEP_ADDRESSES_FILE, null);
   }
@@ -152,14 +154,16 @@ export async function stopBatond(context: CutoverContext, keepsAddresses: boolea
 export async function planHandBack(context: CutoverContext): Promise<CutoverPlan> {
   const { self, log } = context;
   const [host, keepalived, status] = await Promise.all([listHostNics(), inspectKeepalived(), readStatus(context)]);
-  if (!keepalived.hasUnit)
+  if (!keepalived.hasUnit) {
     throw new CommandFailure(
       'systemd has no keepalived.service on this host. Install keepalived, or see docs/deploying/migrating.md#going-back for the manual steps.',
     );
-  if (keepalivedConfigHas(keepalived.config, 'vrrp_instance') !== true)
+  }
+  if (keepalivedConfigHas(keepalived.config, 'vrrp_instance') !== true) {
     throw new CommandFailure(
       `${keepalived.config} has no vrrp_instance. Restore the file that keepalived used before the cutover.`,
     );
+  }
   const mine = batonAddresses(context, host);
   const shown = mine.map(({ address }) => address).join(', ');
   if (status !== null) refuseWhileServedElsewhere(status, mine.length > 0);
@@ -173,28 +177,31 @@ export async function planHandBack(context: CutoverContext): Promise<CutoverPlan
     await stopBatond(context, mine.length > 0);
   };
 
-  if (mine.length > 0 && status !== null && status.peers.length > 0)
+  if (mine.length > 0 && status !== null && status.peers.length > 0) {
     addStep('Lock the other nodes, so that they do not take the virtual IPs when batond stops here.', async () => {
       done.entered = true;
       const isLocked = (node: string): boolean =>
         status.locks?.some(({ what, name }) => what === 'node' && name === node) === true;
       for (const node of otherNodes(context).filter((name) => !isLocked(name))) await ask(context, handBackLock(node));
     });
-  if (mine.length > 0)
+  }
+  if (mine.length > 0) {
     addStep(`Stop batond, delete the gate, start keepalived, and answer for ${shown} until keepalived is master.`, () =>
       giveAddressesToKeepalived(context, mine, stop),
     );
-  else {
+  } else {
     if (status !== null || hasGate) addStep('Stop batond, and delete the gate.', stop);
-    if (!keepalived.isRunning || !keepalived.isEnabled)
+    if (!keepalived.isRunning || !keepalived.isEnabled) {
       addStep('Start and enable keepalived.', () => startKeepalived());
+    }
   }
-  if (isEnabled)
+  if (isEnabled) {
     addStep('Disable batond and its gate, so that they do not start at boot.', async () => {
       done.entered = done.stopped = false;
       await run('systemctl', 'disable', 'batond.service');
       await succeeds('systemctl', 'stop', 'baton-gate.service');
     });
+  }
 
   const recover = async (): Promise<string> => {
     if (status === null || !(done.entered || done.stopped)) return 'Correct the problem, and repeat this command.';

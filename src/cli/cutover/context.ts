@@ -78,6 +78,7 @@ export function otherNodes({ cluster, self }: CutoverContext): string[] {
 }
 
 export async function releaseHandBackLocks(context: CutoverContext): Promise<void> {
-  for (const lock of (await readStatus(context))?.locks ?? [])
+  for (const lock of (await readStatus(context))?.locks ?? []) {
     if (isHandBackLock(lock)) await ask(context, { ask: 'node-unlock', node: lock.name });
+  }
 }

@@ -47,21 +47,24 @@ function findLiveAddresses({ cluster, self }: CutoverContext, host: readonly Hos
     ({ nic: on, address, floating }): LiveAddress => {
       const primary = self.nets.find(({ net }) => net === floating.net)?.primary;
       const nic = host.find((one) => one.nic === primary);
-      if (nic === undefined || (on !== nic && (on.below !== primary || on.kind !== 'macvlan')))
+      if (nic === undefined || (on !== nic && (on.below !== primary || on.kind !== 'macvlan'))) {
         throw new CommandFailure(
           `${address.address} is on ${on.nic}, which is not the primary interface of network ${floating.net} on ${self.name}. Correct the configuration file.`,
         );
+      }
       return { address, package: floating.package, on, nic };
     },
   );
   for (const name of new Set(live.map((one) => one.package))) {
-    if (!cluster.packages.find((pkg) => pkg.name === name)!.nodes.includes(self.name))
+    if (!cluster.packages.find((pkg) => pkg.name === name)!.nodes.includes(self.name)) {
       throw new CommandFailure(`this node serves ${name}, but is not one of its nodes in the configuration file.`);
+    }
   }
   for (const { on, nic } of live) {
     const extra = on.addresses.find((one) => !one.linkLocal && !findFloatingAddress(cluster, one.address));
-    if (on !== nic && extra)
+    if (on !== nic && extra) {
       throw new CommandFailure(`keepalived also serves ${extra.address} on ${on.nic}. Add that address to a package.`);
+    }
   }
   return live;
 }
@@ -76,8 +79,9 @@ function whyClusterIsNotReady(status: NodeStatus | null, mine: readonly string[]
   for (const { name, checks, enabled, isStopped } of status.packages.filter((pkg) => mine.includes(pkg.name))) {
     const check = checks?.[status.node];
     if (!enabled || isStopped) return `package ${name} is stopped or disabled`;
-    if (check && check.passes !== true)
+    if (check && check.passes !== true) {
       return `the health check ${check.fails ?? 'result'} of ${name} does not pass here`;
+    }
   }
   return null;
 }
@@ -109,8 +113,9 @@ async function releaseAddresses(live: readonly LiveAddress[]): Promise<void> {
 async function deleteVrrpInterfaces({ self }: CutoverContext): Promise<void> {
   for (const { nic, kind, mac, below } of await listHostNics()) {
     const isOurs = self.nets.some(({ primary }) => primary === below);
-    if (kind === 'macvlan' && isOurs && mac.startsWith('00:00:5e:00:0') && !isMacvlanName(nic))
+    if (kind === 'macvlan' && isOurs && mac.startsWith('00:00:5e:00:0') && !isMacvlanName(nic)) {
       await run('ip', 'link', 'delete', nic);
+    }
   }
 }
 
@@ -124,8 +129,9 @@ async function adoptPackages(context: CutoverContext, live: readonly LiveAddress
     for (const name of new Set(live.map((one) => one.package))) {
       const placed = async (): Promise<NodeStatus['packages'][number] | undefined> =>
         (await readStatus(context))?.packages.find((pkg) => pkg.name === name);
-      if ((await placed())?.node !== self.name)
+      if ((await placed())?.node !== self.name) {
         await ask(context, { ask: 'package-move', package: name, to: self.name });
+      }
       const obstacle = async (): Promise<string | null> =>
         (await placed())?.state === 'running'
           ? null
@@ -155,19 +161,21 @@ export async function planCutover(context: CutoverContext): Promise<CutoverPlan>
   const mine = [...new Set(live.map((one) => one.package))];
   const shown = live.map(({ address }) => address.address).join(', ');
   const others = otherNodes(context).join(', ');
-  if (before === null && !hasSystemd())
+  if (before === null && !hasSystemd()) {
     throw new CommandFailure(
       'systemd is not running. Start batond yourself, which changes nothing yet, and repeat this command.',
     );
+  }
   if (
     before === null &&
     live.length > 0 &&
     !keepalived.isRunning &&
     live.some(({ address }) => address.validS === undefined)
-  )
+  ) {
     throw new CommandFailure(
       `this host has ${shown}, but keepalived is not running. Start keepalived, or remove the address from the host's network configuration.`,
     );
+  }
   const wasEnabled = hasSystemd() && (await succeeds('systemctl', 'is-enabled', 'batond.service'));
   const hasOtherMasters = cluster.packages.some(
     ({ name }) => !mine.includes(name) && floatingAddressesOfPackage(cluster, name).length > 0,
@@ -180,7 +188,7 @@ export async function planCutover(context: CutoverContext): Promise<CutoverPlan>
   const steps: CutoverStep[] = [];
   const addStep = (text: string, perform: () => Promise<void>): void => void steps.push({ text, perform });
 
-  if (before === null)
+  if (before === null) {
     addStep(`Start batond, which leaves the virtual IPs alone while keepalived serves them.`, async () => {
       done.started = true;
       await run('systemctl', 'start', 'batond.service');
@@ -190,7 +198,8 @@ export async function planCutover(context: CutoverContext): Promise<CutoverPlan>
       // A hand-back has locked this node. Without a quorum the lock stays until the master is cut over.
       if (live.length === 0) await releaseHandBackLocks(context).catch(() => undefined);
     });
-  if (live.length > 0)
+  }
+  if (live.length > 0) {
     addStep(
       `Check that batond is online on ${others || 'this node'}, and that this node may run ${mine.join(', ')}.`,
       async () => {
@@ -201,11 +210,13 @@ export async function planCutover(context: CutoverContext): Promise<CutoverPlan>
         };
         await waitUntilClear(async () => whyClusterIsNotReady(await readStatus(context), mine), wait);
         await releaseHandBackLocks(context);
-        for (const name of mine)
+        for (const name of mine) {
           await ask(context, { ask: 'package-move', package: name, to: self.name, dryRun: true });
+        }
       },
     );
-  if (live.length > 0 && hasOtherMasters && keepalived.isRunning)
+  }
+  if (live.length > 0 && hasOtherMasters && keepalived.isRunning) {
     addStep('Wait until the nodes on which keepalived serves the other virtual IPs are ready too.', async () => {
       const current = await readStatus(context);
       if (current === null) throw new CommandFailure('batond is not answering');
@@ -219,7 +230,8 @@ export async function planCutover(context: CutoverContext): Promise<CutoverPlan>
       };
       await waitUntilClear(obstacle, { withinMs: timeoutMs, signal, log });
     });
-  if (keepalived.isRunning)
+  }
+  if (keepalived.isRunning) {
     addStep('Kill keepalived, so that it removes no address and runs no notify script.', async () => {
       const now = findLiveAddresses(context, await listHostNics()).map(({ address }) => address.address);
       if (now.join(', ') !== shown) throw new CommandFailure('keepalived has moved an address in the meantime');
@@ -228,6 +240,7 @@ export async function planCutover(context: CutoverContext): Promise<CutoverPlan>
       if (done.locked) await sleep(SETTLE_MS).then(unlock);
       if (live.length === 0) await deleteVrrpInterfaces(context);
     });
+  }
   if (live.length > 0) addStep(`Let batond adopt ${shown} in place.`, () => adoptPackages(context, live));
   if (keepalived.isRunning || keepalived.isEnabled) {
     const text = keepalived.managesIpvs
@@ -236,19 +249,21 @@ export async function planCutover(context: CutoverContext): Promise<CutoverPlan>
     if (keepalived.hasUnit) addStep(text, () => retireKeepalived(keepalived));
     else addStep("Delete keepalived's firewall rules.", () => retireKeepalived(keepalived));
   }
-  if (hasSystemd() && !wasEnabled)
+  if (hasSystemd() && !wasEnabled) {
     addStep(
       'Enable batond, so that it starts at boot.',
       async () => void (await run('systemctl', 'enable', 'batond.service')),
     );
+  }
 
   const recover = async (): Promise<string> => {
     await unlock().catch(() => undefined);
     const status = await readStatus(context);
     const isAdopted = status?.packages.some(({ node, state }) => node === self.name && state === 'running');
     if (isAdopted) return 'baton is serving on this node. Repeat this command to finish the cutover.';
-    if (done.killed && !keepalived.hasUnit)
+    if (done.killed && !keepalived.hasUnit) {
       return 'keepalived is not running, and no address was removed. Repeat this command, or start keepalived.';
+    }
     if (!done.started && !done.killed) return 'Nothing was changed.';
     const stop = (): Promise<void> => stopBatond(context, false);
     const bridged = live.map(({ address, nic }) => ({ address: address.address, nic }));

@@ -65,8 +65,9 @@ function sendSignal(pid: number, signal: NodeJS.Signals): void {
  * which often stop the service.
  */
 export async function killKeepalived({ hasUnit }: KeepalivedState): Promise<void> {
-  if (hasUnit && (await run('systemctl', 'show', '--value', '--property=Restart', UNIT)) !== 'no')
+  if (hasUnit && (await run('systemctl', 'show', '--value', '--property=Restart', UNIT)) !== 'no') {
     await writeDropIn(NO_RESTART_FILE, 'Restart=no');
+  }
   await killProcesses(() => listKeepalivedProcesses().filter(runsVrrp));
 }
 

@@ -10,8 +10,9 @@ const READY_PREFIX_0_3 = 'baton cutover is ready to adopt ';
 
 export function readyLock({ node, peers }: NodeStatus, adopts: string[], forMs: number): OperatorRequest {
   const lock = { ask: 'node-lock', node, owner, forMs } as const;
-  if (peers.some(({ version }) => version === undefined || version.startsWith('0.3.')))
+  if (peers.some(({ version }) => version === undefined || version.startsWith('0.3.'))) {
     return { ...lock, reason: READY_PREFIX_0_3 + adopts.join(', ') };
+  }
   return { ...lock, reason: 'waiting for the other keepalived masters', adopts };
 }
 

@@ -24,8 +24,9 @@ export const succeeds = (program: string, ...args: string[]): Promise<boolean> =
 
 /** Deletes an address without its subnet's secondary addresses, and returns whether that succeeded. */
 export async function deleteAddress(nic: string, address: HostAddress): Promise<boolean> {
-  if (address.family === 4)
+  if (address.family === 4) {
     await succeeds('sh', '-c', 'echo 1 > "$0"', `/proc/sys/net/ipv4/conf/${nic}/promote_secondaries`);
+  }
   return succeeds('ip', 'address', 'del', formatHostAddress(address), 'dev', nic);
 }
 
@@ -60,8 +61,9 @@ export async function waitUntilClear(
 /** Writes a drop-in with these settings for a service, or deletes it if `text` is null, and reloads systemd. */
 export async function writeDropIn(path: string, text: string | null): Promise<void> {
   if (text === null && !existsSync(path)) return;
-  if (text === null) rmSync(path);
-  else {
+  if (text === null) {
+    rmSync(path);
+  } else {
     mkdirSync(dirname(path), { recursive: true });
     await replaceFile(path, `# Written by "baton cutover".\n[Service]\n${text}\n`, { mode: 0o644 });
   }

@@ -11,13 +11,14 @@ export function diagnoseSteering(facts: Pick<HostFacts, 'cluster' | 'self' | 'ho
     const { routed, targets, bondPorts = 'watch' } = bridgedNetConfig(facts, bridgedNetName(facts, net));
     const steering = assessSteering([primary, ...standby], facts.host);
     if (steering === undefined || routed || targets.length === 0) return [];
-    if (bondPorts === 'steer' && steering.obstacle)
+    if (bondPorts === 'steer' && steering.obstacle) {
       return {
         what: 'bond-steering-limited',
         severity: 'note',
         text: `network ${net} has bondPorts: steer, but ${describeObstacle(steering)}`,
         fix: `To have bad ports only reported, on all nodes, set on network ${net}: bondPorts: watch`,
       };
+    }
     if (bondPorts !== 'watch' || steering.obstacle) return [];
     return {
       what: 'bond-not-steered',

@@ -41,16 +41,17 @@ export function diagnoseNetworkManagers(evidence: HostFacts): Diagnosis[] {
       );
     }
     for (const { line } of interfaces.filter((it) => it.nic === nic)) {
-      if (line.startsWith('allow-hotplug'))
+      if (line.startsWith('allow-hotplug')) {
         addWarning(
           `/etc/network/interfaces contains "${line}", so ifupdown will reconfigure the interface whenever it reappears`,
           `Replace that line with "auto ${nic}".`,
         );
-      else if (movesAddresses && /\bdhcp\b/.test(line))
+      } else if (movesAddresses && /\bdhcp\b/.test(line)) {
         addWarning(
           `/etc/network/interfaces contains "${line}", but baton cannot move a DHCP address to a standby interface`,
           `Replace that line with "iface ${nic} inet static", followed by a static address.`,
         );
+      }
     }
     return found;
   });

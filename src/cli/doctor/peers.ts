@@ -37,17 +37,19 @@ export function diagnoseSilentPeer(node: string, evidence: HostFacts): Diagnosis
     status.alarms.find((alarm) => alarm.what === what && alarm.about.node === node);
   const key = about('other-key');
   if (key !== undefined && foreignFrameCounts(status.dropped).some(({ who }) => who === 'other-key')) return null;
-  if (key !== undefined)
+  if (key !== undefined) {
     return found(
       key.text,
       `Compare the output of "sha256sum ${cluster.key}" on both nodes, and copy the correct key to the other node.`,
     );
+  }
   const file = about('other-file');
-  if (file !== undefined)
+  if (file !== undefined) {
     return found(
       file.text,
       'Compare the digest that "baton check" prints on both nodes. Copy the correct configuration file to the other node, and restart batond there.',
     );
+  }
   const ownFirewallFix =
     networksRefusedTo(status, node).length > 0
       ? `First allow outgoing UDP port ${cluster.port} on this node. Then run "baton doctor" on both nodes.`
@@ -62,17 +64,19 @@ export function diagnoseSilentPeer(node: string, evidence: HostFacts): Diagnosis
     );
   }
   const others = (status.dropped['heartbeat-version'] ?? 0) + (status.dropped['poll-version'] ?? 0);
-  if (others > 0)
+  if (others > 0) {
     return found(
       `no heartbeats arrive from ${node}, but messages from an incompatible version of baton do`,
       'Compare the output of "baton --version" on both nodes, and install the same version.',
     );
-  if (signs[node] !== undefined)
+  }
+  if (signs[node] !== undefined) {
     return found(
       `${node} is running (${signs[node]}), but no heartbeats arrive from its batond`,
       ownFirewallFix ??
         `On ${node}, run "systemctl status batond" and "baton doctor". If batond is running there, ${openPortAdvice(evidence)}`,
     );
+  }
   return found(
     `${node} is unreachable: it sends no heartbeats, and none of its addresses answers`,
     adviseOnSilence(status, node) ?? `Check the power and the network cables of ${node}.`,
@@ -84,7 +88,8 @@ export function diagnoseSilentPeer(node: string, evidence: HostFacts): Diagnosis
  * because the other node often uses the same type.
  */
 function openPortAdvice({ cluster: { port }, processes }: HostFacts): string {
-  if (processes.some(({ args }) => args.some((arg) => arg.endsWith('/firewalld'))))
+  if (processes.some(({ args }) => args.some((arg) => arg.endsWith('/firewalld')))) {
     return `open the heartbeat port: firewall-cmd --permanent --add-port=${port}/udp && firewall-cmd --reload`;
+  }
   return `allow incoming UDP port ${port}. With ufw, run "ufw allow ${port}/udp". With nftables, add "udp dport ${port} accept" to the input chain.`;
 }

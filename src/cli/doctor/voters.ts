@@ -18,8 +18,9 @@ export function hasRunningButSilentPeer({ alarms }: NodeStatus): boolean {
 /** Says how to restore the quorum. It advises against force if the probes show that a silent node is running. */
 export function quorumAdvice(facts: HostFacts): string {
   const sign = describeSignsOfSilentPeer(facts);
-  if (sign !== undefined)
+  if (sign !== undefined) {
     return `Do not force the cluster to start, because another node is running and that could cause a split brain. Restore contact with it first: ${sign}`;
+  }
   const { alarms, membership } = facts.daemon!.status;
   const arbiter = alarms.find(
     ({ what }) =>
@@ -36,7 +37,7 @@ export function diagnoseVoters({ cluster, daemon }: HostFacts): Diagnosis[] {
   if (!daemon || daemon.shadow || !membership?.quorum) return [];
   const { hasVote, coordinator, previousVoters } = membership;
   const { node, halted } = daemon.status;
-  if (previousVoters !== undefined)
+  if (previousVoters !== undefined) {
     return [
       {
         what: 'voters',
@@ -45,6 +46,7 @@ export function diagnoseVoters({ cluster, daemon }: HostFacts): Diagnosis[] {
         fix: 'Wait a few seconds, then run: baton status',
       },
     ];
+  }
   if (hasVote) return diagnoseTwoVoters(cluster, membership);
   const isGivenUp = halted.includes(node);
   const text = isGivenUp

@@ -68,21 +68,24 @@ export function planPingTests(
 ): PingTest[] {
   const nics = self.nets.flatMap(({ primary, standby }) => [primary, ...standby]);
   const chosen = named === undefined ? undefined : splitNodeAndNic(named, [self.name], nics).nic;
-  if (chosen !== undefined && !nics.includes(chosen))
+  if (chosen !== undefined && !nics.includes(chosen)) {
     throw new CommandFailure(unknownNameMessage(`interface of ${self.name}`, chosen, nics), EXIT.usage);
+  }
   return self.nets.flatMap((mine) => {
     const { net, primary, standby } = mine;
     if (only !== undefined && net !== only) return [];
     if (chosen !== undefined && ![primary, ...standby].includes(chosen)) return [];
     const carrier = carriers[net] ?? findActiveNic(host, mine);
-    if (chosen !== undefined && chosen !== carrier)
+    if (chosen !== undefined && chosen !== carrier) {
       throw new CommandFailure(noAddressMessage(chosen, carrier, net), EXIT.usage);
+    }
     const mtu = host.find(({ nic }) => nic === carrier)?.mtu ?? DEFAULT_MTU;
-    if (size !== undefined && size > mtu)
+    if (size !== undefined && size > mtu) {
       throw new CommandFailure(
         `--size ${size} exceeds the MTU of ${carrier} (network ${net}), which is ${mtu} bytes`,
         EXIT.usage,
       );
+    }
     const targets = pingTargetsOf(cluster, self.name, net);
     const peers = cluster.nodes
       .filter(({ name }) => name !== self.name)

@@ -10,8 +10,9 @@ function refuseSeveralPipedLines(name: string, argument: Interfaces.Arg<unknown>
       const advice = name === 'file' ? 'Give the path of the file on the command line' : 'Give it on the command line';
       throw new Errors.CLIError(`${name.toUpperCase()} is missing, and standard input has several lines. ${advice}`);
     }
-    if (options?.includes(input) === false)
+    if (options?.includes(input) === false) {
       throw new Errors.CLIError(`Expected ${input} to be one of: ${options.join(', ')}`);
+    }
     return parse(input, ...rest);
   };
 }

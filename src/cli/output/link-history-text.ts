@@ -38,8 +38,9 @@ function findSilences({ paths }: LinkHistory): Silences {
   for (const { from, to, points } of paths) {
     if (isTargetPath({ to })) continue;
     const periods = silences.get(from) ?? new Map<number, Ms>();
-    for (const { at, spanMs, peakLossRatio } of points)
+    for (const { at, spanMs, peakLossRatio } of points) {
       if (peakLossRatio === 1) periods.set(at, Math.max(periods.get(at) ?? 0, spanMs));
+    }
     silences.set(from, periods);
   }
   return silences;
@@ -73,8 +74,9 @@ export function linkHistoryText(history: LinkHistory, paint: Colorizer, isFitted
       if (point.peakLossRatio === 0 && unmeasured.includes(point.at)) continue;
       const stepsAgo = Math.round((until - point.at) / stepMs);
       // A point of coarse records covers several periods.
-      for (let i = 0; i === 0 || i < Math.floor(point.spanMs / stepMs); i++)
+      for (let i = 0; i === 0 || i < Math.floor(point.spanMs / stepMs); i++) {
         peaks.set(stepsAgo + i, Math.max(peaks.get(stepsAgo + i) ?? 0, point.peakLossRatio));
+      }
     }
     return { from, to, total, peaks, isLossUnknown: unmeasured.length > 0 && total.peakLossRatio === 0 };
   });

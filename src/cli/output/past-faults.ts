@@ -121,10 +121,11 @@ export function pastFaultText(fault: PastFault, points: readonly LinkHistoryPoin
     new Date(minute * MINUTE_MS).toISOString().slice(0, 16).replace('T', ' '),
   ) as [string, string];
   const subject = subjectOf(fault);
-  if (isCurrent)
+  if (isCurrent) {
     return fault.state === 'dead'
       ? `${subject} is still dead, after about ${formatTimeSpan(lostMs(faulty))} without frames since ${start} UTC.`
       : `${subject} has lost ${formatLoss(lossRatio)} of its frames since ${start} UTC.`;
+  }
   const between = `between ${start} and ${start.slice(0, 10) === end.slice(0, 10) ? end.slice(11) : end} UTC`;
   return fault.state === 'dead'
     ? `${subject} was dead for about ${formatTimeSpan(lostMs(faulty))} ${between}.`

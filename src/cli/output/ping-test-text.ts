@@ -11,8 +11,9 @@ function result({ answers, largeAnswers, received, count }: PingTestResult, pain
 }
 
 export function pingTestText(connections: readonly PingTestResult[], paint: Colorizer): string[] {
-  if (connections.length === 0)
+  if (connections.length === 0) {
     return ['There is nothing to ping: the configuration has no ping target and no address of another node.'];
+  }
   const rows = connections.map((it) => [
     it.net,
     it.nic,

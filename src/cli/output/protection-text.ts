@@ -50,11 +50,11 @@ function addPackage(summary: ProtectionSummary, cluster: Cluster, pkg: Package, 
   summary.state.push(`${current.node} now serves ${subject}.`);
   const checks = joinWithAnd((pkg.checks ?? []).map(({ target }) => describeCheck(target)));
   const failing = Object.entries(current.checks ?? {}).filter(([, it]) => it.passes === false && !it.isReplica);
-  if (pkg.nodes.length === 1)
+  if (pkg.nodes.length === 1) {
     summary.unprotected.push(`A failure of ${current.node} or of its service, because no other server can take over.`);
-  else if (current.ready?.ok === false)
+  } else if (current.ready?.ok === false) {
     summary.unprotected.push(`A failure of ${current.node}: ${current.ready.why.join('; ')}.`);
-  else {
+  } else {
     const time = formatConfigDuration(cluster.timing.nodeTimeoutMs);
     const needsRouter =
       cluster.quorum === 'none' &&
@@ -63,45 +63,56 @@ function addPackage(summary: ProtectionSummary, cluster: Cluster, pkg: Package, 
     const condition = needsRouter ? ', if it reaches the router' : '';
     summary.protected.push(`A failed server. Another one takes over ${subject} after about ${time}${condition}.`);
     const [mistake] = warnChecksOfOneNode(cluster, pkg);
-    if (mistake) summary.unprotected.push(`A failed service: ${mistake.text}.`);
-    else if (checks !== '' && failing.length === 0)
+    if (mistake) {
+      summary.unprotected.push(`A failed service: ${mistake.text}.`);
+    } else if (checks !== '' && failing.length === 0) {
       summary.protected.push(`A failed service. The address moves to a server that passes the check ${checks}.`);
+    }
   }
-  for (const [node, { fails }] of failing)
+  for (const [node, { fails }] of failing) {
     summary.unprotected.push(
       `The service on ${node}, where the check ${fails} fails now. For the reason, run: baton why ${pkg.name}`,
     );
-  if (checks === '' && pkg.resources.every(({ kind }) => kind === 'address'))
+  }
+  if (checks === '' && pkg.resources.every(({ kind }) => kind === 'address')) {
     summary.unprotected.push(`A failed service on a running server, because ${subject} has no health check.`);
+  }
 }
 
 const hasThirdVote = (cluster: Cluster): boolean => cluster.nodes.length > 2 || Boolean(configuredArbiter(cluster));
 
 function addSplitBrain(summary: ProtectionSummary, cluster: Cluster): void {
   if (cluster.nodes.length === 1) return;
-  if (hasThirdVote(cluster)) summary.protected.push('Split brain. A server answers only while a majority agrees.');
-  else
+  if (hasThirdVote(cluster)) {
+    summary.protected.push('Split brain. A server answers only while a majority agrees.');
+  } else {
     summary.unprotected.push(
       'Split brain. Without a tie-breaker, a server cannot tell a failed peer from a lost connection. If the two lose contact, both may answer for the address.',
     );
+  }
 }
 
 function addHost(summary: ProtectionSummary, { cluster, node, startsAtBoot, leasedAddress }: ProtectionFacts): void {
-  for (const { primary, standby } of cluster.nodes.find(({ name }) => name === node)!.nets)
-    if (standby.length > 0)
+  for (const { primary, standby } of cluster.nodes.find(({ name }) => name === node)!.nets) {
+    if (standby.length > 0) {
       summary.protected.push(`A failed interface. ${joinWithAnd(standby)} can replace ${primary} on ${node}.`);
-  if (!startsAtBoot)
+    }
+  }
+  if (!startsAtBoot) {
     summary.unprotected.push(
       `A reboot of ${node} or a crash of batond there, because batond.service is not enabled for this node. Have your init system run "baton daemon".`,
     );
-  if (leasedAddress !== null && !hasThirdVote(cluster))
+  }
+  if (leasedAddress !== null && !hasThirdVote(cluster)) {
     summary.unprotected.push(
       `An expired DHCP lease, after which the virtual IP can stay on ${node} and be down. A reservation does not prevent that. Give ${node} a static address, or add a tie-breaker.`,
     );
-  if (leasedAddress !== null)
+  }
+  if (leasedAddress !== null) {
     summary.unprotected.push(
       `A change by DHCP. On the DHCP server, reserve ${leasedAddress} for ${node}, and keep the virtual IP out of the pool.`,
     );
+  }
 }
 
 export function adviseStartingDaemon({ daemonFlags }: ProtectionFacts): string {
@@ -118,8 +129,9 @@ function nextStep(facts: ProtectionFacts): string {
   if (status === null) return adviseStartingDaemon(facts);
   if (status.halted.includes(node)) return `Next, put this node back into service. Run: baton node run ${node}`;
   const host = hostToJoin(facts);
-  if (cluster.nodes.length === 1)
+  if (cluster.nodes.length === 1) {
     return `Next, add the second server, and after it a tie-breaker. Run on that server: baton join ${host}`;
+  }
   if (hasThirdVote(cluster)) return 'Next, to find the remaining single points of failure, run: baton audit';
   return `Next, add a tie-breaker. Run on any third machine: baton join ${host} --tie-breaker`;
 }

@@ -29,15 +29,18 @@ export function simulationEndText(at: Ms, paint: Colorizer): string {
 export function replayVerdictText(report: ReplayReport, paint: Colorizer, explain = false): string[] {
   const { recordings, clock, violation, invariants, simulatedToMs } = report;
   const lines = recordings.flatMap((recording) => recordingText(recording, explain));
-  if (recordings.length > 1)
+  if (recordings.length > 1) {
     lines.push(
       `Merged ${recordings.length} recordings of cluster ${report.cluster}: ${describeClockAlignment(clock)}.`,
     );
-  if (violation)
+  }
+  if (violation) {
     lines.push(
       paint.bad(`Invariant ${violation.invariant} was violated at ${secondsText(violation.at)}: ${violation.text}`),
     );
-  else lines.push(`No invariant was violated up to ${secondsText(simulatedToMs)} (checked: ${invariants.join(' ')}).`);
+  } else {
+    lines.push(`No invariant was violated up to ${secondsText(simulatedToMs)} (checked: ${invariants.join(' ')}).`);
+  }
   return [...lines, ...describeReplayLimitations(report)];
 }
 

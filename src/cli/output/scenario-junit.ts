@@ -28,7 +28,7 @@ function toTestSuite(report: ScenarioReport): TestSuite {
  */
 function toTestCases({ scenario, lab, verdict, reason, judged, failures }: ScenarioReport): TestCase[] {
   const classname = `${scenario}.${lab}`;
-  if (verdict === 'skipped')
+  if (verdict === 'skipped') {
     return [
       {
         '@name': scenario,
@@ -37,6 +37,7 @@ function toTestCases({ scenario, lab, verdict, reason, judged, failures }: Scena
         skipped: { '@message': reason ?? 'no reason given' },
       },
     ];
+  }
   const expected = judged.map(({ from, at, label, wrong }): TestCase => {
     const name = `${label} at ${(from / 1000).toFixed(1)} s`;
     const plain = { '@name': name, '@classname': classname, '@time': seconds(at - from) };

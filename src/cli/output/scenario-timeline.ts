@@ -30,9 +30,11 @@ export class TimelinePrinter {
     if (this.#isHolding && line.what !== 'say') {
       if (line.what === 'journal' || line.what === 'met') return void this.#held.push(line);
       this.#isHolding = false;
-      if (line.what === 'unmet') this.#printHeldLines();
-      else if (this.#held.length > 0)
+      if (line.what === 'unmet') {
+        this.#printHeldLines();
+      } else if (this.#held.length > 0) {
         this.#log(this.#paint.dim('The start-up is not shown. To see it, add --verbose.'));
+      }
     }
     this.#log(timelineLineText(line, this.#paint));
   }

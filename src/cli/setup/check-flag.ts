@@ -24,17 +24,20 @@ export function parseCheckFlag(text: string): CheckSetting {
   if (kind === 'http' || kind === 'https') return { http: completeUrl(kind, value) };
   if (kind === 'command') return { command: resolveCommand(value) };
   if (kind === 'tcp') return { tcp: value.replace(/^:(?=\d)|\/$/g, '') };
-  if (kind === 'dns' && (slashes || /^[\d.]*\d$|[:/]/.test(value)))
+  if (kind === 'dns' && (slashes || /^[\d.]*\d$|[:/]/.test(value))) {
     refuse('A dns check asks the local server for a name, as in: --check dns:example.lan');
+  }
   return CHECK_KEYS.some((key) => key === kind) ? { [kind]: value } : refuse(suggestForm(text));
 }
 
 /** A single word usually names a server, which a command check would start every two seconds. */
 function suggestForm(text: string): string {
-  if (/^(?:[\w.-]+:)?\d+$/.test(text) && !text.startsWith('udp:'))
+  if (/^(?:[\w.-]+:)?\d+$/.test(text) && !text.startsWith('udp:')) {
     return `To test that port, write: --check tcp:${text.split(':').at(-1)}`;
-  if (/^(?:(?:\/usr)?\/sbin\/)?[a-z][\w.-]*$/i.test(text))
+  }
+  if (/^(?:(?:\/usr)?\/sbin\/)?[a-z][\w.-]*$/i.test(text)) {
     return `To test that a process of that name runs, write: --check process:${basename(text, '.service')}`;
+  }
   const isCommand = text.startsWith('/') || findProgram(text.split(' ')[0]!) !== null;
   return isCommand ? `To run it as a command, write: --check ${shellQuote(`command:${text}`)}` : '';
 }
@@ -50,11 +53,12 @@ export async function assertChecksAreLocal(cluster: Cluster, node: string): Prom
     const resolved = host === undefined ? [] : await lookup(host, { all: true }).catch(() => []);
     const isHere = resolved.some((it) => addresses.some(({ address }) => address === it.address));
     const named = isHere ? host : mentionInCheck({ name: node, nets }, target);
-    if (named !== undefined)
+    if (named !== undefined) {
       throw new CommandFailure(
         `with a check of ${named}, all servers would test the same one, so a failed service would cause no failover; check 127.0.0.1 instead`,
         EXIT.usage,
       );
+    }
   }
 }
 

@@ -40,12 +40,14 @@ export function placeVirtualIp(
   const unaddressed = nets.filter(({ addresses }) => addresses.length === 0).map(({ primary }) => primary);
   const isAmbiguous = isLinkLocal(address) ? nets.length > 1 : inSubnet === undefined && unaddressed.length > 1;
   const nic = given.nic ?? inSubnet?.primary ?? unaddressed[0] ?? nets[0]!.primary;
-  if (given.nic === undefined && isAmbiguous)
+  if (given.nic === undefined && isAmbiguous) {
     refuse(`${address} fits several networks; name its interface, as in ${address}%${nic}`);
-  if (unaddressed.includes(nic) && isHostPrefix(given) && !isLinkLocal(address))
+  }
+  if (unaddressed.includes(nic) && isHostPrefix(given) && !isLinkLocal(address)) {
     refuse(
       `${nic} has no address, so ${address} needs its prefix length, as in ${address}/${family === 4 ? 24 : 64}%${nic}`,
     );
+  }
   return { ...given, nic };
 }
 
@@ -67,8 +69,9 @@ export function withRoles(
   const here = (all: readonly PlacedAddress[]): string[] =>
     all.filter(({ nic }) => nic === net.primary).map(({ address }) => address);
   const hasRouter = here(routers).length > 0;
-  if (hasRouter && net.isLeased)
+  if (hasRouter && net.isLeased) {
     refuse(`${net.primary} uses DHCP, and baton cannot move an uplink that uses DHCP or PPPoE`);
+  }
   const gateway = here(routers).find((address) => isUsableTarget(address, net.addresses)) ?? found;
   return {
     ...net,
@@ -84,8 +87,9 @@ export function adviseOnRoutes(
   present: readonly DefaultGateway[],
 ): string[] {
   const unaddressed = nets.find(({ addresses, hasVirtualIp }) => hasVirtualIp && addresses.length === 0);
-  if (routers.length === 0 && unaddressed)
+  if (routers.length === 0 && unaddressed) {
     return [`if the default route leads through ${unaddressed.primary}, repeat this command with: --gateway ROUTER`];
+  }
   return present
     .filter(({ address, nic }) => routers.some((it) => it.family === isIP(address) && it.nic !== nic))
     .map(

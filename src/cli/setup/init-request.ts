@@ -34,8 +34,9 @@ export function findOtherAddresses(
   const served = virtualIpsOn({ ...present, packages }, self.name);
   const isServed = (given: GivenAddress): boolean =>
     served.some((it) => formatPrefix(it) === formatPrefix(given) && it.nic === (given.nic ?? it.nic));
-  if (served.length !== addresses.length || !addresses.every(isServed))
+  if (served.length !== addresses.length || !addresses.every(isServed)) {
     return `other virtual IPs (${served.map(({ address }) => address).join(', ') || 'none'})`;
+  }
   const routes = packages[0]!.resources.map(routeOfResource).filter((route) => route?.startsWith('default '));
   if (routes.join() !== routers.map(defaultRouteVia).join()) return `other routes (${routes.join(', ') || 'none'})`;
   const primaries = present.nodes.find(({ name }) => name === self.name)!.nets.map(({ primary }) => primary);

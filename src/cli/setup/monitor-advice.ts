@@ -37,8 +37,9 @@ export function notesOnMonitorNode({ cluster, node, survey, wantsStandby, pauseC
   const self = cluster.nodes.find(({ name }) => name === node)!;
   const bridged = self.nets.filter(({ net }) => !isRoutedNet(cluster, net));
   const notes = [...adviseOnSpares({ ...self, nets: bridged }, survey), ...notesOnTargets(cluster, self)];
-  if (wantsStandby && !hasStandby(self))
+  if (wantsStandby && !hasStandby(self)) {
     notes.push(`--standby has no effect, because ${node} has no spare interface that reaches one of its networks`);
+  }
   if (cluster.nodes.length > NODES_WITHOUT_CALM_MAX) notes.push(...notesOnManyNodes(cluster));
   else if (hasStandby(self)) notes.push(...adviseOnFasterSwap(cluster, pauseCause));
   return notes;
@@ -55,10 +56,11 @@ function notesOnTargets(cluster: Cluster, self: ClusterNode): string[] {
 
 function notesOnManyNodes(cluster: Cluster): string[] {
   const notes = warnUnsupportedSizes(cluster).map(({ text }) => text);
-  if (cluster.timing.nodeTimeoutMs < TIMING_PROFILES.calm.nodeTimeoutMs)
+  if (cluster.timing.nodeTimeoutMs < TIMING_PROFILES.calm.nodeTimeoutMs) {
     notes.push(
       `with more than ${NODES_WITHOUT_CALM_MAX} hosts, a slower timing is recommended; set "timing: calm" in the file, and run: baton apply`,
     );
+  }
   return notes;
 }
 

@@ -87,12 +87,14 @@ function notesOnInterfaces(monitor: Cluster, fresh: Cluster, names: ReadonlyMap<
   const notes: string[] = [];
   for (const { net, standby } of nets) {
     const name = names.get(net)!;
-    if (standby.length > 0 && nodeOf(monitor, node).nets.find((it) => it.net === name)!.standby.length === 0)
+    if (standby.length > 0 && nodeOf(monitor, node).nets.find((it) => it.net === name)!.standby.length === 0) {
       notes.push(
         `note: a new cluster would also have "standby: [${standby.join(', ')}]" in nodes.${node}.${name}, and use the spare interfaces of the other hosts`,
       );
-    if (isSteered(fresh, net) && !isSteered(monitor, name))
+    }
+    if (isSteered(fresh, net) && !isSteered(monitor, name)) {
       notes.push(`note: a new cluster would also have "bondPorts: steer" in nets.${name}`);
+    }
   }
   return notes;
 }

@@ -20,9 +20,10 @@ export async function chosenInterfaces(flags: { node: string; interface?: string
 export async function refuseInterfaceAsAddress(words: readonly string[]): Promise<void> {
   if (words.every((word) => parsePrefix(word, true) !== null)) return;
   const nic = (await listNicNames()).find((name) => words.includes(name));
-  if (nic !== undefined)
+  if (nic !== undefined) {
     throw new CommandFailure(
       `${nic} is an interface, and not an address. Use --interface ${nic}.\nWith an unused address as the virtual IP, run: baton init ADDRESS --interface ${nic}`,
       EXIT.usage,
     );
+  }
 }

@@ -50,8 +50,9 @@ export async function joinRunningCluster(
     log(`Next, start batond on this host. Then run this command again, or run "baton apply" on ${remote.host}.`);
     return true;
   }
-  if (otherEdits !== null) for (const line of otherEdits.split('\n')) log(line);
-  else {
+  if (otherEdits !== null) {
+    for (const line of otherEdits.split('\n')) log(line);
+  } else {
     await applyOnNode(remote, log);
     log(`${name} is now a node of cluster ${cluster.name}.`);
   }

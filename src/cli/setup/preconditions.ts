@@ -18,16 +18,19 @@ import type { LocalNode } from './local-daemon.js';
 export async function assertNoEarlierCluster(self: LocalNode, otherNode = 'another node'): Promise<void> {
   const status = await readStatus(self);
   const revision = status?.alarms.find(({ what }) => what === 'node-removed')?.details?.['revision'];
-  if (typeof revision === 'number')
+  if (typeof revision === 'number') {
     throw new CommandFailure(
       `${self.name} was removed from cluster ${status!.cluster} by revision ${revision}, and batond is still running here\nIf that is the latest revision, you can undo it. Run on ${otherNode}: baton rollback`,
     );
-  if (status !== null)
+  }
+  if (status !== null) {
     throw new CommandFailure(`batond is already running on this host, as a node of cluster ${status.cluster}`);
-  if (await holdsClusterState(self.stateDir))
+  }
+  if (await holdsClusterState(self.stateDir)) {
     throw new CommandFailure(
       `${self.stateDir} holds the state of an earlier cluster\nIf that cluster no longer needs this host, run: rm -r ${shellWord(self.stateDir)}`,
     );
+  }
 }
 
 /** Returns the virtual IPs on the node's networks, each with the node's primary interface. */

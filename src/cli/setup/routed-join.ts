@@ -36,13 +36,15 @@ export function adviseOnRoutedJoin(cluster: Cluster): string {
 /** Throws `CommandFailure` unless the node may join this network with `--routed`, or has already done so. */
 export function assertMayJoinRouted(cluster: Cluster, node: string, name: string): void {
   const net = cluster.nets.find((it) => it.name === name);
-  if (net === undefined)
+  if (net === undefined) {
     throw new CommandFailure(`the monitor has no network ${name}\nIt has ${listNetworks(cluster)}.`, EXIT.usage);
+  }
   const isListed = cluster.nodes.some((it) => it.name === node);
-  if (isListed && !membersOf(cluster, name).some((it) => it.node === node))
+  if (isListed && !membersOf(cluster, name).some((it) => it.node === node)) {
     throw new CommandFailure(
       `${node} has already joined without network ${name}\nEdit the configuration file as docs/configuring/routed-networks.md describes, and run: baton apply`,
     );
+  }
 }
 
 /** Adds a new node like `addNodeToConfig`, and puts its interface in an unknown subnet on the network `name`. */
@@ -88,10 +90,11 @@ function findRoutedInterface(cluster: Cluster, { name }: Net, found: readonly Di
 function makeRouted(text: string, cluster: Cluster, { name, targets }: Net): string {
   const members = membersOf(cluster, name);
   const withStandby = members.filter(({ standby }) => standby.length > 0).map(({ node }) => node);
-  if (withStandby.length > 0)
+  if (withStandby.length > 0) {
     throw new CommandFailure(
       `${name} cannot become a routed network while it has standby interfaces\nRemove those of ${joinWithAnd(withStandby)} from the configuration file, run "baton apply", and retry.`,
     );
+  }
   const file = new ConfigEditor(text);
   file.set(['nets', name, 'routed'], 'true');
   if (targets.length === 0) return file.text();

@@ -6,9 +6,10 @@ import { CommandFailure } from '../command.js';
 export function enableService(unit: string, start: 'start' | 'restart'): void {
   for (const verb of ['enable', start]) {
     const { failure, stderr } = runToolSync('systemctl', [verb, unit], { timeoutMs: 60_000 });
-    if (failure !== null)
+    if (failure !== null) {
       throw new CommandFailure(
         `systemctl ${verb} ${unit} failed: ${stderr.trim() || `systemctl ${failure}`}\nIf baton was not installed from a package, copy docs/${unit} to /etc/systemd/system. Then run this command again.`,
       );
+    }
   }
 }

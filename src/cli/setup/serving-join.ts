@@ -84,10 +84,11 @@ async function assertMayJoin(join: ServingJoin, plan: ConfigChangePlan | null, i
     if (use !== null) throw new CommandFailure(`${use}\nRemove it from this host's network configuration, and retry.`);
   }
   const use = plan === null && !isRunningHere ? await findRemoteUse(virtualIpsOn(cluster, self.name)) : null;
-  if (use !== null)
+  if (use !== null) {
     throw new CommandFailure(
       `${use}, but "baton status" finds no batond on ${remote.host}\nName a node on which that command works over SSH. To only copy the files, add --no-serve.`,
     );
+  }
 }
 
 /** batond would add the addresses of the listed node to this host, although another server with the same name has them. */
@@ -102,14 +103,16 @@ async function assertIsThisHost({ self, cluster }: ServingJoin): Promise<void> {
 }
 
 function assertNothingIsOverwritten({ remote, remoteFile, self, text, cluster, key }: ServingJoin): void {
-  if (isPathTaken(cluster.key) && readRegularFileSync(cluster.key).toString() !== key)
+  if (isPathTaken(cluster.key) && readRegularFileSync(cluster.key).toString() !== key) {
     throw new CommandFailure(
       `${cluster.key} already exists and differs from the key of the cluster. If no other cluster needs it, remove it and retry.`,
     );
-  if (isPathTaken(self.config) && ![text, decodeTextFile(remoteFile)].includes(readClusterText(self.config)))
+  }
+  if (isPathTaken(self.config) && ![text, decodeTextFile(remoteFile)].includes(readClusterText(self.config))) {
     throw new CommandFailure(
       `${self.config} already exists and differs from the file on ${remote.host}. If you no longer need it, remove it and retry.`,
     );
+  }
 }
 
 function installFiles({ self, text, cluster, key }: ServingJoin, isRunningHere: boolean, undo: UndoList): void {
@@ -143,8 +146,10 @@ async function activate(
     await remote.shell.run(replaceFileScript(remote.config, remoteFile), text);
     log(`Added ${self.name} to ${remote.config}, here and on ${remote.host}.`);
   } else if (needsApply)
-    // An earlier attempt has written the file, so this one has no previous version to restore.
+  // An earlier attempt has written the file, so this one has no previous version to restore.
+  {
     undo.add(`${remote.config} on ${remote.host} may still become active`, () => throwIfInterrupted(undo));
+  }
   if (hasDiskArbiter(cluster)) {
     if (needsApply) await remote.shell.run(batonCommandLine(remote, 'arbiter', 'init'));
     await assertHostIsReady(cluster, self, log);

@@ -40,8 +40,9 @@ export async function adviseOnSetup(config: string, stateDir: string): Promise<s
 
 /** Returns the steps that remain when every node has the configuration file. */
 export function startClusterAdvice(hasKeepalived: boolean): string[] {
-  if (!hasKeepalived)
+  if (!hasKeepalived) {
     return ['Next, run on each node: baton check --host; baton doctor; systemctl enable --now batond'];
+  }
   return [
     'keepalived is running, so do not start batond yourself.',
     'Next, run on each node: baton doctor; baton cutover --dry-run',

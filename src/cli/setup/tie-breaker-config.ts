@@ -26,8 +26,9 @@ export interface TieBreakerConfig {
 
 export function requireTieBreakerAddress(text: string): TieBreakerAddress {
   const address = parseTieBreakerAddress(text);
-  if (address === null)
+  if (address === null) {
     throw new CommandFailure(`"${text}" is not a valid address; expected ${TIE_BREAKER_ADDRESS_FORMAT}`, EXIT.usage);
+  }
   return address;
 }
 
@@ -39,18 +40,20 @@ export function configWithTieBreaker(path: string, given: string | undefined, fa
   const { before, file } = openConfig(path);
   const configured = file.scalar(['quorum', 'arbiter', 'baton', 'address']);
   const chosen = given ?? configured ?? fallback;
-  if (chosen === undefined)
+  if (chosen === undefined) {
     throw new CommandFailure(`${path} does not name a tie-breaker yet, so give its address with --address`, EXIT.usage);
+  }
   const address = requireTieBreakerAddress(chosen);
   const old = parseTieBreakerAddress(configured ?? '');
   const written = address.port === DEFAULT_TIE_BREAKER_PORT ? address.host : formatTieBreakerAddress(address);
   const text = old?.host === address.host && old.port === address.port ? null : setTieBreakerInConfig(before, written);
   const cluster = parseCluster(text ?? before, path);
   const node = nodeWithAddress(cluster, address.host);
-  if (node !== undefined)
+  if (node !== undefined) {
     throw new CommandFailure(
       `${address.host} is the address of node ${node.name}. A tie-breaker must run on a host outside the cluster.`,
     );
+  }
   return { address, cluster, text };
 }
 

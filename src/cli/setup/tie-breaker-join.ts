@@ -59,10 +59,11 @@ export async function joinAsTieBreaker(options: TieBreakerJoinOptions, log: Log)
   const { host, shell } = options;
   if (options.address !== undefined) requireTieBreakerAddress(options.address);
   const path = resolve(options.credentials ?? DEFAULT_CREDENTIALS_PATH);
-  if (options.credentials === undefined && process.geteuid?.() !== 0)
+  if (options.credentials === undefined && process.geteuid?.() !== 0) {
     throw new CommandFailure(
       'only root can install the service. To run the tie-breaker as this user instead, add: --credentials FILE',
     );
+  }
   const node = host === '-' ? null : { host, shell, config: resolve(options.config) };
   const credentials = node === null ? await readFromInput(options) : await fetchFromNode(options, node, log);
   const { cluster } = credentials;
@@ -106,8 +107,9 @@ async function fetchFromNode(
   log: Log,
 ): Promise<TieBreakerCredentials> {
   const { host, address } = options;
-  if (address !== undefined)
+  if (address !== undefined) {
     return requireCredentials(await runArbiterCommand(node, 'credentials', '--address', address), host);
+  }
   const source = await addressSeenByNode(node, log);
   const output = await runArbiterCommand(
     node,
@@ -115,10 +117,11 @@ async function fetchFromNode(
     ...(source === undefined ? [] : ['--default-address', source]),
   );
   const credentials = requireCredentials(output, host);
-  if (source !== undefined && source !== credentials.host && parseAddress(credentials.host) !== null)
+  if (source !== undefined && source !== credentials.host && parseAddress(credentials.host) !== null) {
     log(
       `The configuration names ${credentials.host} as the tie-breaker, but ${host} reaches this host at ${source}. To move the tie-breaker to that address, run this command with: --address ${source}`,
     );
+  }
   return credentials;
 }
 
@@ -147,11 +150,12 @@ async function addressSeenByNode(node: RemoteNode, log: Log): Promise<string | u
 }
 
 async function readFromInput({ address }: TieBreakerJoinOptions): Promise<TieBreakerCredentials> {
-  if (address !== undefined)
+  if (address !== undefined) {
     throw new CommandFailure(
       'the credentials contain the address, so pass --address to "baton arbiter credentials" instead',
       EXIT.usage,
     );
+  }
   let text = '';
   if (!process.stdin.isTTY) for await (const chunk of process.stdin) if ((text += String(chunk)).length > MIB) break;
   return requireCredentials(text, 'standard input');
@@ -160,10 +164,11 @@ async function readFromInput({ address }: TieBreakerJoinOptions): Promise<TieBre
 function requireCredentials(output: string, source: string): TieBreakerCredentials {
   // A login script may have printed other lines first.
   const credentials = parseCredentials(output.trim().split('\n').at(-1)!);
-  if (credentials === null)
+  if (credentials === null) {
     throw new CommandFailure(
       `${source} did not provide credentials; expected the output of: baton arbiter credentials`,
     );
+  }
   return credentials;
 }
 
@@ -173,8 +178,9 @@ function presentCredentials(path: string): TieBreakerCredentials | null {
     return readCredentials(path);
   } catch (error) {
     if (!(error instanceof KeyError)) throw error;
-    if (existsSync(path))
+    if (existsSync(path)) {
       throw new CommandFailure(`${error.message}\nIf no cluster needs that file, remove it and retry.`);
+    }
     return null;
   }
 }
@@ -185,14 +191,16 @@ export function isServiceTieBreakerOf(cluster: string): boolean {
 }
 
 function assertSameCluster(present: TieBreakerCredentials, next: TieBreakerCredentials): void {
-  if (present.cluster !== next.cluster)
+  if (present.cluster !== next.cluster) {
     throw new CommandFailure(
       `this host is already the tie-breaker of cluster ${present.cluster}, and serves only one cluster. Use another host for ${next.cluster}, or etcd for both.\nIf ${present.cluster} no longer needs this tie-breaker, add --force.`,
     );
-  if (!present.keys.some((key) => next.keys.includes(key)))
+  }
+  if (!present.keys.some((key) => next.keys.includes(key))) {
     throw new CommandFailure(
       `this host is already the tie-breaker of a cluster named ${present.cluster} that has another key\nIf that is the same cluster with a new key, or no longer needs this tie-breaker, add --force.`,
     );
+  }
 }
 
 function installCredentials(path: string, text: string): void {

@@ -47,8 +47,9 @@ function whyTieBreakerIsNeeded({ membership }: NodeStatus): string | null {
 
 async function removeFromConfiguration(remote: RemoteNode, log: (line: string) => void): Promise<void> {
   const before = await remote.shell.run(readFileScript(remote.config, 'baton init ADDRESS'));
-  if ((await planOnNode(remote))?.changes.length !== 0)
+  if ((await planOnNode(remote))?.changes.length !== 0) {
     throw new CommandFailure(`${remote.config} on ${remote.host} is not the active configuration`);
+  }
   const file = new ConfigEditor(decodeTextFile(before));
   file.remove(['quorum']);
   await remote.shell.run(replaceFileScript(remote.config, before), file.text());

@@ -24,11 +24,13 @@ export async function matchUnaddressedNets(cluster: Cluster, named: readonly str
       free.filter(({ nic }) => theirs.some(({ primary }) => primary === nic)),
     ].filter((nics) => nics.length > 0);
     const found = clues[0]?.find((nic) => clues.every((nics) => nics.includes(nic))) ?? clues[0]?.[0];
-    if (found !== undefined) matches.set(found.nic, name);
-    else if (named.length === 0 && floatingNets(cluster).includes(name))
+    if (found !== undefined) {
+      matches.set(found.nic, name);
+    } else if (named.length === 0 && floatingNets(cluster).includes(name)) {
       throw new CommandFailure(
         `no interface of this host was found on network ${name}, where the nodes have no address\nConnect one that has no address, set it up with "ip link set NAME up", and add: --interface NAME`,
       );
+    }
   }
   return matches;
 }

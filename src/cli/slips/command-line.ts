@@ -111,8 +111,9 @@ export function kindOfName(word: string, cluster: Cluster | null): NameKind {
   if (cluster === null ? word === DEFAULT_PACKAGE : isAmong(cluster.packages)) return 'package';
   if (isAmong(cluster?.nodes)) return 'node';
   if (isAmong(cluster?.nets)) return 'network';
-  if (cluster === null ? /^(?:eth|bond|en[ops])\d/.test(word) : networksWithInterface(word, cluster).length > 0)
+  if (cluster === null ? /^(?:eth|bond|en[ops])\d/.test(word) : networksWithInterface(word, cluster).length > 0) {
     return 'interface';
+  }
   if (/^batond?(?:\.service)?$/.test(word)) return 'daemon';
   if (/^[./~]|\.(?:ya?ml|key|gz)$/.test(word)) return 'file';
   return /^\d+$/.test(word) ? 'number' : 'unknown';

@@ -91,10 +91,11 @@ export function adviseOnTask(typed: TypedLine, context: SlipContext): string | n
   const kind = name === undefined ? undefined : kindOfName(name, cluster);
   const isAboutNode = kind === 'node' || words.includes('node');
   const [, verb] = Object.entries(SYSTEMCTL_VERBS).find(([word]) => words.includes(word)) ?? [];
-  if (verb !== undefined && names.some(isDaemon))
+  if (verb !== undefined && names.some(isDaemon)) {
     return kind === 'node'
       ? `To ${verb} the daemon, run on ${name}: systemctl ${verb} batond`
       : `To ${verb} the daemon on this node, run: systemctl ${verb} batond`;
+  }
   if (words.includes('restart')) {
     const isAboutPackage = words.includes('package') || kind === 'package' || kind === 'unknown';
     if (isAboutPackage && !isAboutNode) {
@@ -110,8 +111,9 @@ export function adviseOnTask(typed: TypedLine, context: SlipContext): string | n
     const join = `baton join ${cluster?.nodes[0]?.nets[0]?.addresses[0]?.address ?? 'ADDRESS'}`;
     if (isAboutNode) return `Run on ${name ?? 'the new host'}: ${join}`;
     if (words.includes('cluster')) return 'To create a cluster, run: baton init ADDRESS';
-    if (words.includes('arbiter') && cluster?.packages.length !== 0)
+    if (words.includes('arbiter') && cluster?.packages.length !== 0) {
       return `Run on a third host: ${join} --tie-breaker`;
+    }
   }
   const isRemoval = words.includes('remove') && !isAboutNode && (words.length > 1 || kind === 'package');
   const isEdit = words.includes('add') || words.includes('edit') || (isRemoval && !words.includes('cluster'));

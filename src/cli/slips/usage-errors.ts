@@ -66,8 +66,9 @@ function adviseOnArguments(command: CommandDefinition, typed: TypedLine, context
   const name = commandName(command);
   const [first = ''] = typed.words;
   if (name === 'daemon' && SERVICE_VERBS.includes(first)) return [`Run: systemctl ${first} batond`];
-  if (name === 'status' && kindOfName(first, context.cluster) === 'daemon')
+  if (name === 'status' && kindOfName(first, context.cluster) === 'daemon') {
     return ['Run: baton status', 'For the state of the service, run: systemctl status batond'];
+  }
   if (first === 'help') return [usageAdvice(name)];
   const lines = [name, ...(COMMANDS_FOR_ONE_NAME[name] ?? [])].flatMap(
     (candidate) => composeLine(findCommand(candidate, context) ?? command, typed, context) ?? [],

@@ -25,8 +25,9 @@ export class AdminActions {
   }
 
   async dryRun(action: AdminActionRequest, requester: Requester): Promise<ActionResult> {
-    if (action.lasts !== '' && !parseDuration(action.lasts))
+    if (action.lasts !== '' && !parseDuration(action.lasts)) {
       return { ok: false, text: `"${action.lasts}" is not a valid duration. Enter a value such as 30m or 2h.` };
+    }
     const outcome = await this.#execute(action, requester, true);
     if (!outcome.ok) return outcome;
     const confirmation = randomUUID();
@@ -41,11 +42,12 @@ export class AdminActions {
    */
   async confirm(confirmation: string, requester: Requester): Promise<ActionResult> {
     const action = this.#pending.get(confirmation);
-    if (action === undefined)
+    if (action === undefined) {
       return {
         ok: false,
         text: 'Nothing was changed, because this dry run has expired or was already confirmed. Close the dialog and try again.',
       };
+    }
     this.#pending.delete(confirmation);
     const { kind, name, by, to } = action;
     const note = (step: string, more: object = {}): Promise<void> =>
@@ -79,8 +81,9 @@ export class AdminActions {
    */
   async #drill({ name, by }: AdminActionRequest, requester: Requester, dryRun: boolean): Promise<ActionResult> {
     const { cluster, runDir, stateDir, config } = this.#context;
-    if (!cluster.packages.some((pkg) => pkg.name === name))
+    if (!cluster.packages.some((pkg) => pkg.name === name)) {
       return { ok: false, text: `Package "${name}" does not exist.` };
+    }
     const pathArgs = ['--run-dir', runDir, '--state-dir', stateDir, '--config', config];
     const requesterArgs = [`--by=${by}`, `--on-behalf-of=${describeRequester(requester)}`];
     const args = ['drill', name, ...(dryRun ? ['--dry-run'] : []), '--json', ...requesterArgs, ...pathArgs];

@@ -67,9 +67,11 @@ export class EventHistory {
     // its events before the start.
     if (line.event === 'node-started') {
       const startMs = Date.parse(line.time);
-      for (const historyEvent of this.#own)
-        if (historyEvent.time !== undefined)
+      for (const historyEvent of this.#own) {
+        if (historyEvent.time !== undefined) {
           historyEvent.at = line.at - Math.max(0, startMs - Date.parse(historyEvent.time) || 0);
+        }
+      }
     }
     this.#add(line);
   }
@@ -77,9 +79,11 @@ export class EventHistory {
   addStatusChanges(status: NodeStatus): void {
     // On the first status, add an event for each current state, because the event log may not reach back to when that
     // state began. Alarms are omitted, because the events that later clear them would not match these entries.
-    if (this.#status === null)
-      for (const entry of statusToInitialEvents(status))
+    if (this.#status === null) {
+      for (const entry of statusToInitialEvents(status)) {
         if (entry.event !== 'alarm-raised') this.#add({ ...entry, node: status.node });
+      }
+    }
     for (const entry of eventsFromStatusChange(this.#status, status)) this.#add(entry);
     this.#status = status;
   }

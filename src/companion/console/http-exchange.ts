@@ -42,13 +42,15 @@ export class HttpExchanges {
   receive(message: Extract<HttpProcessMessage, { id: number }>): void {
     const { id } = message;
     if (message.type === 'closed') return this.#close(id);
-    if (message.type === 'body')
+    if (message.type === 'body') {
       return this.#admitted.get(id)?.setBody(typeof message.text === 'string' ? message.text : null);
+    }
     const { method, path, token, address } = message;
     const isValid = Number.isInteger(id) && [method, path, token, address].every((field) => typeof field === 'string');
     if (!isValid || this.#admitted.has(id)) throw new Error('the HTTP process sent an invalid message');
-    if (this.#channel.writableLength > 2 * MAX_CHANNEL_BACKLOG_BYTES)
+    if (this.#channel.writableLength > 2 * MAX_CHANNEL_BACKLOG_BYTES) {
       throw new Error('the HTTP process does not read its responses');
+    }
     this.#handler(this.#open(id, { method, path, token, address: isIP(address) ? address : 'an unknown address' }));
   }
 
@@ -75,8 +77,9 @@ export class HttpExchanges {
 
   #admit(id: number, closing: AbortController): Promise<string | null> {
     const limit = HTTP_LIMITS.activeRequests;
-    if (this.#admitted.size >= limit)
+    if (this.#admitted.size >= limit) {
       throw new HttpError(503, `The web console of this node has reached its limit of ${limit} concurrent requests.`);
+    }
     sendMessage(this.#channel, { type: 'admit', id });
     return new Promise((setBody) => this.#admitted.set(id, { closing, setBody }));
   }

@@ -25,8 +25,9 @@ export const MAX_USER_NAME_LENGTH = 40;
 
 /** Parses the request body as a JSON object. Like every function in this file, it throws `HttpError` for invalid input. */
 export function parseJsonBody(text: string | null): RequestBody {
-  if (text === null)
+  if (text === null) {
     throw new HttpError(413, `The request must have a Content-Length of at most ${HTTP_LIMITS.bodyBytes} bytes.`);
+  }
   try {
     const body: unknown = JSON.parse(text);
     if (typeof body === 'object' && body !== null) return body as RequestBody;

@@ -90,22 +90,25 @@ export class ConsoleRouter {
     };
     const { method, path, token, address, closed } = exchange;
     const right = this.#tokens.accessLevel(token);
-    if (right === null)
+    if (right === null) {
       throw new HttpError(401, 'A valid access token is required. To get one, run as root on a node: baton console');
+    }
     const route = `${method === 'HEAD' ? 'GET' : method} ${path}`;
     if (!isRoute(route)) throw new HttpError(404, 'This page does not exist.');
     const hasControl = this.#context.cluster.console?.control === true;
     if (ROUTES[route] === 'steer') {
-      if (!hasControl)
+      if (!hasControl) {
         throw new HttpError(
           403,
           'The web console is read-only. To allow changes, set "control: true" under "console" in the configuration file.',
         );
-      if (right !== 'steer')
+      }
+      if (right !== 'steer') {
         throw new HttpError(
           403,
           'This token is read-only. To get the admin token, run as root on a node: baton console',
         );
+      }
     }
     const text = await exchange.admit();
     if (route === 'GET /metrics') return send(this.#metrics.contentType, await this.#metrics.text());
@@ -122,8 +125,9 @@ export class ConsoleRouter {
 
   #addViewer(body: RequestBody, maySteer: boolean, exchange: HttpExchange): void {
     const name = readTextField(body, 'name', MAX_USER_NAME_LENGTH);
-    if (this.#broadcaster.isFull)
+    if (this.#broadcaster.isFull) {
       throw new HttpError(503, `The web console of this node has reached its limit of ${MAX_VIEWERS} viewers.`);
+    }
     if (exchange.closed.aborted) return;
     // The second header stops an nginx proxy from buffering the updates.
     exchange.writeHead(200, { 'content-type': 'application/x-ndjson', 'x-accel-buffering': 'no' });

@@ -20,8 +20,9 @@ export class SimulationRunner {
   async whatIf(faults: string, signal: AbortSignal): Promise<ActionResult> {
     const args = faults.split(';').flatMap((fault) => fault.trim() || []);
     // A fault must begin with a letter, because it could otherwise be parsed as a command-line option.
-    if (args.length === 0 || !args.every((fault) => /^[a-z][ -~]*$/.test(fault)))
+    if (args.length === 0 || !args.every((fault) => /^[a-z][ -~]*$/.test(fault))) {
       return { ok: false, text: 'Enter a fault such as "power-off alpha". Separate several faults with semicolons.' };
+    }
     // One simulation run is enough, because only the first is shown in detail and further runs only add the range of
     // the downtime.
     return this.#run(['what-if', ...args, '--rehearsals', '1'], signal);
@@ -32,8 +33,9 @@ export class SimulationRunner {
   }
 
   async #run(args: string[], signal: AbortSignal): Promise<ActionResult> {
-    if (this.#isBusy)
+    if (this.#isBusy) {
       return { ok: false, text: 'Another simulation is running on this node. Try again when it has finished.' };
+    }
     this.#isBusy = true;
     const ending = new AbortController();
     const end = (): void => ending.abort();

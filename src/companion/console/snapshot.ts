@@ -124,11 +124,12 @@ export function nodeDisplayState({ node, peers, halted }: NodeStatus, name: stri
  * report may be out of date.
  */
 export function nicHealthAndReason(status: NodeStatus, node: string, nic: string): string {
-  if (node !== status.node)
+  if (node !== status.node) {
     return (
       (isNodeOnline(status, node) ? status.peers.find((peer) => peer.node === node)?.nics?.[nic] : undefined) ??
       UNKNOWN_STATE
     );
+  }
   const own = status.nics.find(({ name }) => name === nic);
   return own === undefined ? UNKNOWN_STATE : [own.health, own.reason ?? []].flat().join(' ');
 }
@@ -171,15 +172,17 @@ export function lastFailover(events: readonly NodeLogEntry[]): Failover | null {
   const activeNodes = new Map<string, string>();
   let last: Failover | null = null;
   for (const { at, event, cause, node, peer, package: name, from, to } of events) {
-    if (event === 'switch-done' && from !== to && INTERFACE_FAULT.test(cause))
+    if (event === 'switch-done' && from !== to && INTERFACE_FAULT.test(cause)) {
       last = { at, text: `${node}: ${from} → ${to}` };
+    }
     if (event !== 'service' || to !== 'served' || name === undefined || peer === undefined) continue;
     const before = activeNodes.get(name) ?? peer;
     activeNodes.set(name, peer);
     // Skip a package whose previous state was unknown, because it may have moved at any time while this node was not
     // watching.
-    if (before !== peer && from !== 'unknown' && cause !== 'placed' && causeTraits(cause).kind === 'failure')
+    if (before !== peer && from !== 'unknown' && cause !== 'placed' && causeTraits(cause).kind === 'failure') {
       last = { at, text: `${name}: ${before} → ${peer}` };
+    }
   }
   return last;
 }

@@ -31,18 +31,21 @@ export function createPreDrillCopier(
   tasks: () => CopyTask[] | Promise<CopyTask[]>,
 ): CopyFilesBeforeDrill {
   return async ({ packages, from, to, dryRun }, signal) => {
-    if (!all.some(({ name, copy }) => packages.includes(name) && copy?.some(({ does }) => does === 'copy')))
+    if (!all.some(({ name, copy }) => packages.includes(name) && copy?.some(({ does }) => does === 'copy'))) {
       return null;
-    if (from !== node || process.getuid?.() !== 0)
+    }
+    if (from !== node || process.getuid?.() !== 0) {
       return `the package's files must be copied to the standby node first, so run the drill as root on ${from}`;
+    }
     try {
       for (const fullTask of await tasks()) {
         if (!packages.includes(fullTask.package) || fullTask.job.does !== 'copy') continue;
         const task = { ...fullTask, targets: fullTask.targets.filter((it) => it.node === to) };
         const outcomes = await runCopyWorker({ task, does: dryRun ? 'dry-run' : 'copy', runDir }, signal);
         const bad = outcomes.find(({ result }) => result !== 'done' && result !== 'same');
-        if (bad !== undefined)
+        if (bad !== undefined) {
           return `the package's files could not be copied to the standby node: ${copyOutcomeSentence(task, bad)}`;
+        }
       }
       return null;
     } catch (error) {

@@ -49,7 +49,9 @@ async function startWorker(id: string, socket: string): Promise<void> {
     const properties = UNIT_PROPERTIES.map((property) => `--property=${property}`);
     const args = [`--unit=baton-copy-${id}`, '--quiet', '--collect', ...properties, process.execPath, WORKER, socket];
     await toolOutput('systemd-run', args, { timeoutMs: START_TIMEOUT_MS, env });
-  } else await once(spawn(process.execPath, [WORKER, socket], { env, stdio: 'inherit', detached: true }), 'spawn');
+  } else {
+    await once(spawn(process.execPath, [WORKER, socket], { env, stdio: 'inherit', detached: true }), 'spawn');
+  }
 }
 
 /** Runs one copy job in a worker process. Throws an `Error` that says why the run did not start or did not finish. */

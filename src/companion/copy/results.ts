@@ -77,8 +77,9 @@ export async function recordCopyOutcomes(
       ...(cause === 'done' && before?.told && { ends: before.told }),
     };
     // Ignore a failure to log, so that a copy that was canceled because batond exited is still recorded on disk.
-    if (cause !== null)
+    if (cause !== null) {
       await control.note({ event: 'copy', cause, package: task.package, peer: to, evidence }).catch(() => undefined);
+    }
     const goodAt = result === 'done' || result === 'same' ? triedAt : before?.goodAt;
     const told = isCopyProblem(outcome) ? result : result === 'waits' ? before?.told : undefined;
     results.set(to, { to, result, text, tenure, triedAt, ...(goodAt && { goodAt }), ...(told && { told }) });

@@ -38,8 +38,9 @@ class ScheduledTask {
     const task = this.#task;
     const { tenure } = localTenure(status, task.package);
     const situation = tenure && JSON.stringify([tenure, task.targets.map(({ node }) => isNodeOnline(status, node))]);
-    if (!this.#isRunning && this.#schedule.isDue(situation, performance.now(), Date.now()))
+    if (!this.#isRunning && this.#schedule.isDue(situation, performance.now(), Date.now())) {
       void this.#run(runDir, signal);
+    }
     if (tenure === null) return [];
     if (this.#error !== null) return [`copy of ${labelOf(task)} (package ${task.package}) failed: ${this.#error}`];
     return readCopyResults(task)

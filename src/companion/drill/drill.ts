@@ -82,8 +82,9 @@ export class LiveFailoverDrill {
   /** Checks whether the drill could run, without changing or logging anything. */
   async dryRun(): Promise<DrillResult> {
     const route = await this.#planRoute(new AbortController().signal);
-    if (typeof route === 'string')
+    if (typeof route === 'string') {
       return this.#result('skipped', `a drill of ${this.#options.package} would be skipped: ${route}`);
+    }
     return this.#result('ready', `dry run: ${this.#describeRoute(route, 'would')}`);
   }
 
@@ -104,8 +105,9 @@ export class LiveFailoverDrill {
     const blockers = await this.#finalBlockers(route, signal);
     if (blockers.length > 0) return this.#end('skipped', blockers.join('; '));
     const problems = await this.#thereAndBack(route, signal);
-    for (const { to, outageMs } of this.#legs)
+    for (const { to, outageMs } of this.#legs) {
       if (outageMs > this.#options.withinMs) problems.push(`the move to ${to} was too slow`);
+    }
     const times = this.#legs.map(({ to, outageMs }) => `${Math.round(outageMs)} ms moving to ${to}`).join(' and ');
     const measured = times && `downtime was ${times} (limit: ${formatConfigDuration(this.#options.withinMs)})`;
     await this.#ensureRunning(route);
@@ -124,8 +126,9 @@ export class LiveFailoverDrill {
     const { package: name, to } = this.#options;
     const status = await this.#environment.status();
     const blockers = drillBlockers(status, name);
-    if ((await findUnfinishedDrill(this.#environment, name))?.isUnderWay)
+    if ((await findUnfinishedDrill(this.#environment, name))?.isUnderWay) {
       blockers.push('another drill of this package is in progress');
+    }
     if (to === nodeRunningPackage(status, name)) blockers.push(`${name} is already running on ${to}`);
     if (blockers.length > 0) return blockers.join('; ');
     const answer = await this.#environment.ask({ ask: 'package-move', package: name, ...(to && { to }), dryRun: true });
@@ -186,8 +189,9 @@ export class LiveFailoverDrill {
     await this.#environment.sleep(stayMs, signal);
     const status = await this.#environment.status();
     // If a fault or an operator has moved the package in the meantime, it is left where it is.
-    if (nodeRunningPackage(status, name) !== standby || findPackageStatus(status, name)?.epoch !== there.epoch)
+    if (nodeRunningPackage(status, name) !== standby || findPackageStatus(status, name)?.epoch !== there.epoch) {
       return [`${name} did not keep running on ${standby}`];
+    }
     const missing = along.filter((it) => nodeRunningPackage(status, it) !== standby);
     this.#hasStandbyServed = true;
     return [

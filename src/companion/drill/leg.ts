@@ -55,8 +55,9 @@ export async function runAndMeasureDrillMove(
     const status = await environment.status();
     const isThere = nodeRunningPackage(status, name) === to;
     if (isThere && findPackageStatus(status, name)!.provider?.state === 'waiting') {
-      if (++providerPolls > POLLS_FOR_PROVIDER_MAX)
+      if (++providerPolls > POLLS_FOR_PROVIDER_MAX) {
         return { failure: `${name} runs on ${to}, but the provider has not directed its address there` };
+      }
       await environment.sleep(POLL_INTERVAL_MS);
       continue;
     }
@@ -67,11 +68,12 @@ export async function runAndMeasureDrillMove(
       const lines = ofThisRun.filter((line) => line.package === name && line.at >= askedAt);
       // During a relayed move, the status names the new node before that node has reported that it serves the package.
       const isLogged = lines.some((line) => line.event === 'service' && line.peer === to);
-      if (isLogged || polls >= POLLS_FOR_ENTRY_MAX)
+      if (isLogged || polls >= POLLS_FOR_ENTRY_MAX) {
         return {
           leg: { from, to, ...measureDrillMove(lines, askedAt, status.now) },
           epoch: findPackageStatus(status, name)!.epoch,
         };
+      }
     }
     polls++;
     await environment.sleep(POLL_INTERVAL_MS);

@@ -50,8 +50,9 @@ export class EventCounters {
   });
 
   constructor({ nodes, packages }: Cluster, node: string) {
-    for (const { name } of packages.filter((pkg) => pkg.nodes.includes(node)))
+    for (const { name } of packages.filter((pkg) => pkg.nodes.includes(node))) {
       for (const cause of MOVE_CAUSES) this.#moves.inc({ package: name, cause }, 0);
+    }
     for (const { net, primary, standby } of nodes.find(({ name }) => name === node)?.nets ?? []) {
       for (const outcome of ['done', 'failed']) this.#switches.inc({ net, outcome }, 0);
       for (const nic of [primary, ...standby]) this.#nicFailures.inc({ nic }, 0);
@@ -59,11 +60,15 @@ export class EventCounters {
   }
 
   count({ event, net = '', nic = '', from = '', to = '', evidence = {} }: JournalEntry): void {
-    if (event === 'nic-health' && to.startsWith('down') && !from.startsWith('down')) this.#nicFailures.inc({ nic });
-    else if (event === 'switch-done') this.#switches.inc({ net, outcome: 'done' });
-    else if (event === 'switch-failed' && evidence['kind'] === 'switch') this.#switches.inc({ net, outcome: 'failed' });
-    else if (event === 'announce-confirmed') this.#confirmations.observe(toSeconds(evidence['lastMs']));
-    else if (event === 'stalled') {
+    if (event === 'nic-health' && to.startsWith('down') && !from.startsWith('down')) {
+      this.#nicFailures.inc({ nic });
+    } else if (event === 'switch-done') {
+      this.#switches.inc({ net, outcome: 'done' });
+    } else if (event === 'switch-failed' && evidence['kind'] === 'switch') {
+      this.#switches.inc({ net, outcome: 'failed' });
+    } else if (event === 'announce-confirmed') {
+      this.#confirmations.observe(toSeconds(evidence['lastMs']));
+    } else if (event === 'stalled') {
       this.#stalls.inc();
       this.#stalled.inc(toSeconds(evidence['forMs']));
     }

@@ -39,9 +39,11 @@ export function startPrometheusMetrics(context: CompanionContext): Metrics {
     const registry = Registry.merge([counters.registry]);
     registry.setDefaultLabels({ cluster: context.cluster.name, node: context.node });
     register(registry, 'baton_up', '1 if batond responded during this scrape.', [[{}, daemon !== null]]);
-    if (daemon !== null)
-      for (const { name, help, samples } of STATUS_METRICS)
+    if (daemon !== null) {
+      for (const { name, help, samples } of STATUS_METRICS) {
         register(registry, name, help, samples(daemon, context.cluster));
+      }
+    }
     return registry.metrics();
   };
   return { contentType: Registry.PROMETHEUS_CONTENT_TYPE, text };

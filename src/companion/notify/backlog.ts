@@ -85,6 +85,9 @@ function noteWhoElseCanReport(
   // A node that was cut off or down learns only on its return that the others went on without it.
   if (severity !== 'critical') {
     if (isShown || state === 'happened' || note.wasCutOff || hasRejoined) note.isCovered = able.length > 0;
-  } else if (note.wasCutOff) note.isCovered ||= hasRejoined;
-  else if (isShown) note.isCovered = note.isShared && able.includes(tracker.senderOf(true) ?? '');
+  } else if (note.wasCutOff) {
+    note.isCovered ||= hasRejoined;
+  } else if (isShown) {
+    note.isCovered = note.isShared && able.includes(tracker.senderOf(true) ?? '');
+  }
 }

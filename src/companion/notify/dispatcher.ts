@@ -75,8 +75,9 @@ export class NotificationDispatcher {
     state.outboxes = Object.fromEntries(receivers.map(({ name }) => [name, state.outboxes[name] ?? emptyOutbox()]));
     // Clear the stored delivery error at startup. Otherwise the alarm about a rejected message would stay raised until
     // the next message is sent, whatever the operator does.
-    for (const outbox of Object.values(state.outboxes))
+    for (const outbox of Object.values(state.outboxes)) {
       if (outbox.sending === null && !outbox.deferred?.length) outbox.trouble = null;
+    }
   }
 
   /**
@@ -95,8 +96,9 @@ export class NotificationDispatcher {
       // An unreachable receiver is not sent a notification about its own failure, but an open alert must be resolved.
       const isPointless = ({ event, state }: NotificationMessage): boolean =>
         event === 'notify' && outbox.trouble !== null && !(state === 'over' && tracksAlerts(receiver));
-      for (const message of messages)
+      for (const message of messages) {
         if (isSubscribedTo(receiver, message) && !isPointless(message)) enqueueMessage(outbox, message);
+      }
       if (this.#deliveries.has(receiver.name)) continue;
       const round = this.#drain(receiver, firing).finally(() => this.#deliveries.delete(receiver.name));
       this.#deliveries.set(receiver.name, round);
@@ -230,9 +232,11 @@ export class NotificationDispatcher {
     if (failure?.deferred) deferMail(outbox, message, failure.deferred, Date.now());
     // The `notify` alarm reports failed deliveries. If the rejected message was itself about that alarm, do not raise
     // it again, because that could loop forever.
-    if (failure === null) outbox.trouble = null;
-    else if (event !== 'notify')
+    if (failure === null) {
+      outbox.trouble = null;
+    } else if (event !== 'notify') {
       outbox.trouble = `${failure.isFinal ? 'the receiver rejected a message, which was then discarded: ' : ''}${failure.text}`;
+    }
     const rejection = failure?.deferred ? null : failure;
     const evidence = { receiver: receiver.name, id, message: event, ...(rejection && { text: text.slice(0, 500) }) };
     this.#context.note({ event: 'notify', cause: rejection === null ? 'sent' : 'rejected', evidence });

@@ -74,23 +74,27 @@ function describeEvent(
   const { event, node, cause, to } = line;
   if (event === 'node-started') return describeNodeStart(line, status, memory);
   if (event === 'node-stopping') return describeNodeStop(line, status, memory);
-  if (event === 'alarm-raised' && cause === 'node-removed')
+  if (event === 'alarm-raised' && cause === 'node-removed') {
     return {
       event: cause,
       subject: `${node} was removed from the cluster`,
       text: `${node} reports: ${evidenceField(line, 'text')}`,
     };
+  }
   if (event === 'package' && to === 'running') return describePackageStart(line, status, memory, seen);
   if (event === 'program' && to === 'failed') return describeProgramFailure(line, status);
   if (event === 'switch-done' && cause !== 'stop') return describeNicFailover(line);
   if (event === 'port-steered') return describeSteering(line);
   if (event === 'file') return describeConfigChange(line);
-  if (event === 'fencing' && to === 'done' && line.peer !== undefined)
+  if (event === 'fencing' && to === 'done' && line.peer !== undefined) {
     return { event: 'node-fenced', node: line.peer, text: `${line.peer} was fenced by a fence agent` };
-  if (event === 'operator' && line.evidence?.['done'] === true && !MOVE_COMMANDS.test(cause))
+  }
+  if (event === 'operator' && line.evidence?.['done'] === true && !MOVE_COMMANDS.test(cause)) {
     return describeCommand(line);
-  if (event === 'link-locked' || event === 'link-unlocked')
+  }
+  if (event === 'link-locked' || event === 'link-unlocked') {
     return { event: 'operator', text: `An operator ${event.slice('link-'.length)} interface ${line.nic} on ${node}` };
+  }
   if (event === 'console') return to === 'asked' ? null : describeConsoleAction(line);
   // A copy job may succeed every minute, so success is reported only when it ends a problem.
   if (event === 'copy' && cause === 'done' && evidenceField(line, 'ends') === undefined) return null;
@@ -162,8 +166,9 @@ function describePackageStart(
   const arrival = pkg && findArrival(pkg, seen);
   if (!arrival) {
     const reason = pkg?.reasons?.[0];
-    if (reason === undefined && seen[name]?.node !== node)
+    if (reason === undefined && seen[name]?.node !== node) {
       return { event: 'package-moved', text: `${name} moved to ${node}` };
+    }
     return { event: 'package-started', ...withReason(`${name} started on ${node}`, reason?.text) };
   }
   const way = `from ${arrival.from} to ${node}`;
@@ -228,22 +233,24 @@ function describeNicFailover({ node, net, from, to, cause }: JournalLine): Notif
 function describeConfigChange(line: JournalLine): NotificationContent | null {
   const { node, to, cause } = line;
   const action = 'Correct the configuration file, and check it with `baton plan` before you apply it again.';
-  if (to === 'going-back' && cause === 'no-coordinator')
+  if (to === 'going-back' && cause === 'no-coordinator') {
     return {
       event: 'file-went-back',
       subject: `${node} rolled back its configuration`,
       text: `${node} rolled back to the previous configuration, because it could not reach a coordinator after loading the new one`,
       action,
     };
+  }
   if (evidenceField(line, 'by') !== node) return null;
   const revision = `revision ${evidenceField(line, 'number')}`;
-  if (cause === 'went-back')
+  if (cause === 'went-back') {
     return {
       event: 'file-went-back',
       subject: 'A configuration change was rolled back',
       text: `The configuration change was rolled back, and the previous configuration is now ${revision}. Reason: ${evidenceField(line, 'why')}`,
       action,
     };
+  }
   return {
     event: 'file-applied',
     subject: `Configuration ${revision} was applied`,

@@ -33,8 +33,9 @@ export function describeDeliveryError(
   if (UNTRUSTED.includes(code)) return `the server's certificate is not trusted (${code}); ${adviseOnAuthority()}`;
   // Only the variable's name is shown, because its value may contain a password.
   const variable = PROXY_VARIABLES.find((name) => process.env[name]);
-  if (to.kind === 'webhook' && to.proxy === undefined && syscall === 'getaddrinfo' && variable !== undefined)
+  if (to.kind === 'webhook' && to.proxy === undefined && syscall === 'getaddrinfo' && variable !== undefined) {
     return `${message}; baton ignores ${variable}, so set the webhook's "proxy" key if it needs that proxy`;
+  }
   return message;
 }
 

@@ -151,13 +151,15 @@ export class Incidents {
     this.#shown = new Map(shown.map((it) => [it.key, it]));
     if (rejoined !== undefined) for (const incident of this.#open) this.#rejoin(incident, rejoined);
     for (const problem of problems) this.#follow(problem);
-    for (const it of occurrences.filter(isWanted))
+    for (const it of occurrences.filter(isWanted)) {
       this.#enter(this.#incidentWith(it) ?? this.#incidentFor(it, wall), it, wall).goneAt = wall;
+    }
     for (const incident of [...this.#open]) this.#splitOffLastingWarnings(incident);
     const isInTransition = shown.some((it) => this.#mayPage(it) && !this.#pages(it));
     return [...this.#open].flatMap((incident) => {
-      if (incident.isShared)
+      if (incident.isShared) {
         this.#sharedChangedAt = Math.max(this.#sharedChangedAt, Math.min(incident.changedAt, wall));
+      }
       this.#takeBack(incident);
       return this.#mustWait(incident, isInTransition) ? [] : this.#decide(incident);
     });
@@ -216,7 +218,9 @@ export class Incidents {
     } else if (before !== 'critical' && this.#pages(problem)) {
       member.isReported = lacksQuorum(incident) && problem.isOutage === true;
       member.criticalUntil = undefined;
-    } else if (before !== 'critical') member.severity = 'warning';
+    } else if (before !== 'critical') {
+      member.severity = 'warning';
+    }
   }
 
   #enter(incident: Incident, input: Occurrence, since: number): IncidentMember {
@@ -303,8 +307,9 @@ export class Incidents {
   #markUnsent(incident: Incident): void {
     const report = incident.report!;
     const isUnsent = report.updates === 0;
-    for (const member of membersOf(incident))
+    for (const member of membersOf(incident)) {
       if (isUnsent ? member.past !== undefined : member.severity === report.severity) member.isReported = false;
+    }
     Object.assign(report, { isUnsent, attempted: report.severity, at: null });
     if (report.severity === 'critical') report.severity = 'warning';
   }
@@ -312,8 +317,9 @@ export class Incidents {
   #mustWait(incident: Incident, isInTransition: boolean): boolean {
     const { cutOffSince, isReconnecting, isLed } = this.#tracker;
     // The other nodes are probably reporting the incident of a node that is cut off.
-    if (incident.isShared && (cutOffSince === null ? isReconnecting && !isLed : this.#isWithin(cutOffSince)))
+    if (incident.isShared && (cutOffSince === null ? isReconnecting && !isLed : this.#isWithin(cutOffSince))) {
       return true;
+    }
     if (membersOf(incident).some(hasBeenCritical)) return false;
     if (isInTransition && this.#isWithin(incident.changedAt, GROUPING_DELAY_MAX_MS)) return true;
     return !incident.report && this.#isWithin(incident.openedAt, GROUPING_DELAY_MS);
@@ -373,8 +379,9 @@ export class Incidents {
       for (const member of members) if (!isOpen(member)) delete incident.members[member.key];
     } else if (isWorse && calming.length === 0) {
       messages = this.#raise(incident, severity, sender, []);
-    } else if (!members.some(({ goneAt }) => this.#isWithin(goneAt)))
+    } else if (!members.some(({ goneAt }) => this.#isWithin(goneAt))) {
       return this.#close(incident, this.#resolve(incident, report.severity, members));
+    }
     for (const member of recovered) member.criticalUntil = undefined;
     for (const { key } of endedOutages) delete incident.members[key];
     return messages;

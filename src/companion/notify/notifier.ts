@@ -158,8 +158,9 @@ export class Notifier {
       if (cause === 'host-off') for (const { crash } of this.#grouping.held) if (crash) crash.hasRebooted = true;
     }
     const deliveries: MessagesByReceiver = {};
-    for (const to of this.#options.receivers)
+    for (const to of this.#options.receivers) {
       deliveries[to.name] = (this.#groups.has(to) ? direct : tracksAlerts(to) ? events : plain).map((it) => it.message);
+    }
     if (problems === null) return deliveries;
     const due = this.#takeDue(status, now);
     const failovers = this.#detectFailovers(status);

@@ -35,8 +35,9 @@ function suppliesRoute({ resources }: Package, address: string): boolean {
         ? `${resource.address.address}/${resource.address.prefixLength}`
         : route?.destination.replace('default', anywhere);
     const [network = '', length = family === 6 ? 128 : 32] = destination?.split('/') ?? [];
-    if (isIP(network) === family && Number(length) <= (family === 6 ? 128 : 32))
+    if (isIP(network) === family && Number(length) <= (family === 6 ? 128 : 32)) {
       routes.addSubnet(network, Number(length), type);
+    }
   }
   return routes.check(address, type);
 }

@@ -28,12 +28,13 @@ export const runCompanionService: CompanionService = async (context) => {
   const note = (it: CompanionEvent): void => void control.note(it).catch(() => undefined);
   const store = new NotifyStateStore(context.stateDir);
   const damage = await store.load();
-  if (damage !== null)
+  if (damage !== null) {
     note({
       event: 'notify',
       cause: 'begun-anew',
       evidence: { text: `${damage}, so any notifications that were queued in it are lost` },
     });
+  }
   const latest: LatestStatus = { packages: [] };
   const isStandbyOf = ({ name, nodes }: Package): boolean =>
     nodes.includes(context.node) && latest.packages.some((it) => it.name === name && it.node !== context.node);

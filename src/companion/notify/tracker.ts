@@ -209,8 +209,9 @@ export class ProblemTracker {
     if (
       event === 'nic-down' &&
       knownNics(status, []).some((it) => it.health === 'down' && nicKey(it.node, it.nic) === problem.key)
-    )
+    ) {
       return false;
+    }
     const isUnobserved = status.peers.some((it) => it.node === node) && !isNodeOnline(status, node);
     return this.#canJudge(problem) && !isUnobserved;
   }
@@ -238,16 +239,20 @@ export class ProblemTracker {
     if (sender !== this.#sender || isLed !== this.isLed) this.#senderSince = now;
     this.#sender = sender;
     this.isLed = isLed;
-    for (const { event, to } of lines)
-      if (event === 'coordinator' || event === 'node-started')
+    for (const { event, to } of lines) {
+      if (event === 'coordinator' || event === 'node-started') {
         this.#firstCoordinator = to && (this.#firstCoordinator ?? to);
+      }
+    }
     this.rejoined = isLed && this.#wasAway ? (this.#firstCoordinator ?? coordinator ?? sender) : undefined;
     this.#wasAway = !isLed && (this.#wasAway || (isAlone && this.senderOf(true) !== null));
     if (isLed) this.#firstCoordinator = undefined;
     // What this node saw during its absence must last anew before it counts as a problem of the cluster.
-    if ((this.rejoined ?? status.node) !== status.node)
-      for (const problem of this.#problems.values())
+    if ((this.rejoined ?? status.node) !== status.node) {
+      for (const problem of this.#problems.values()) {
         if (problem.isShared && problem.seenAt < now) problem.seenAt = problem.severitySince = now;
+      }
+    }
   }
 
   /** Returns the node that is to report the problems, or null while the nodes may still disagree about that. */

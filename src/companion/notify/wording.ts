@@ -31,8 +31,9 @@ export function recoveryText(
   if (name !== undefined && service === undefined) return `${name} was removed from the configuration`;
   if (event === 'package-down' && service?.state === 'stopped') return `An operator stopped ${name}`;
   if (event === 'package-down' && service?.node) return `${name} is up on ${service.node} after an outage of ${lasted}`;
-  if (node !== undefined && ![status, ...status.peers].some((it) => it.node === node))
+  if (node !== undefined && ![status, ...status.peers].some((it) => it.node === node)) {
     return `${node} was removed from the cluster`;
+  }
   return `${recoverySubject ?? `The problem ${event} has ended`} after ${lasted}`;
 }
 

@@ -45,8 +45,9 @@ export function assertRegularFile(path: string, stats: Stats, maxBytes = DATA_FI
 }
 
 function assertSize(path: string, bytes: number, maxBytes: number): void {
-  if (bytes > maxBytes)
+  if (bytes > maxBytes) {
     throw new FileLimitError(path, 'EFBIG', `the file is larger than the limit of ${maxBytes / MIB} MiB`);
+  }
 }
 
 export function readRegularFileSync(path: string, maxBytes = DATA_FILE_MAX_BYTES): Buffer {
@@ -86,10 +87,12 @@ export function readOpenFile(path: string, file: number, maxBytes: number): Buff
       continue;
     }
     const waitedMs = performance.now() - startedAt;
-    if (count === 0 && waitedMs > PIPE_WRITER_TIMEOUT_MS)
+    if (count === 0 && waitedMs > PIPE_WRITER_TIMEOUT_MS) {
       throw new FileLimitError(path, 'ETIMEDOUT', 'it is a pipe that no program writes to');
-    if (waitedMs > PIPE_TIMEOUT_MS)
+    }
+    if (waitedMs > PIPE_TIMEOUT_MS) {
       throw new FileLimitError(path, 'ETIMEDOUT', `the input did not end within ${PIPE_TIMEOUT_MS / 1000} s`);
+    }
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PIPE_POLL_MS);
   }
 }

@@ -39,17 +39,19 @@ export class YamlLimitError extends Error {
 /** Parses the text into syntax trees, and records its line starts in `lines`. Throws `YamlLimitError`. */
 export function parseSyntaxWithinLimits(text: string, lines: LineCounter): CST.Token[] {
   lines.addNewLine(0);
-  if (text.length > TEXT_FILE_MAX_BYTES)
+  if (text.length > TEXT_FILE_MAX_BYTES) {
     throw new YamlLimitError(0, `the file is larger than the limit of ${TEXT_FILE_MAX_BYTES / MIB} MiB`);
+  }
   const parser = new Parser(lines.addNewLine);
   const trees: CST.Token[] = [];
   let tokens = 0;
   for (const token of new Lexer().lex(text)) {
-    if (token !== CST.SCALAR && ++tokens > TOKENS_MAX)
+    if (token !== CST.SCALAR && ++tokens > TOKENS_MAX) {
       throw new YamlLimitError(
         parser.offset,
         `the file has more than ${TOKENS_MAX} YAML tokens (values, punctuation, spaces and line breaks)`,
       );
+    }
     trees.push(...parser.next(token));
     // The stack also holds the document and the current value.
     if (parser.stack.length > DEPTH_MAX + 2) throw new YamlLimitError(parser.offset, TOO_DEEP);
@@ -85,11 +87,12 @@ export function assertExpansionWithinLimits(document: Document): void {
     if (isPair(node)) {
       const key = measure(node.key);
       // The YAML library converts such a key to text again at every level.
-      if (key.depth > 0 && isNode(node.key))
+      if (key.depth > 0 && isNode(node.key)) {
         throw new YamlLimitError(
           node.key.range?.[0] ?? 0,
           'a list or mapping cannot be a key; if this is meant as text, put it in quotes',
         );
+      }
       return sum(key, measure(node.value));
     }
     if (!isNode(node)) return NOTHING;
@@ -99,8 +102,9 @@ export function assertExpansionWithinLimits(document: Document): void {
       return sum(anchored.get(node.source) ?? NOTHING, { ...NOTHING, aliases: 1 });
     }
     const size = { ...NOTHING, values: 1, length: isScalar(node) ? (node.source?.length ?? 0) : 0 };
-    if (size.length > STRING_LENGTH_MAX)
+    if (size.length > STRING_LENGTH_MAX) {
       throw new YamlLimitError(offset, `this value is longer than ${STRING_LENGTH_MAX} characters`);
+    }
     // The anchor is stored before the contents are measured, because they may define the same name again.
     if (node.anchor !== undefined) {
       anchored.set(node.anchor, size);

@@ -123,12 +123,14 @@ function redactReceiver<T extends NotifyDestination>(receiver: T): T {
 export function maskSecrets<T>(value: T, rule: SecrecyRule): T {
   if (typeof rule === 'string') return REDACTORS[rule](value as never) as T;
   if (!value || !hasSecrets(rule)) return value;
-  if (Array.isArray(rule))
+  if (Array.isArray(rule)) {
     return (
       Array.isArray(value) ? value.map((item: unknown) => maskSecrets(item, rule[0])) : REDACTED_PLACEHOLDER
     ) as T;
-  if (typeof value !== 'object' || Array.isArray(value))
+  }
+  if (typeof value !== 'object' || Array.isArray(value)) {
     return maskSecrets(value, rule[SHORTHAND_VALUE_RULE_KEY] ?? 'secret');
+  }
   const entries = Object.entries(value).map(([key, field]: [string, unknown]) => {
     const fieldRule = rule[Object.hasOwn(rule, key) ? key : USER_CHOSEN_KEY_WILDCARD] ?? 'public';
     return [key, maskSecrets(field, fieldRule)];
@@ -235,8 +237,9 @@ export function listCredentials(cluster: Cluster): { owner: string; secret: stri
     command.map((word) => (/^-\w$/.test(word) ? '' : word)).flatMap(secretsInArgument);
   for (const agent of cluster.fenceAgents) add(fenceAgentName(agent), fenceAgentSecrets(agent));
   for (const pkg of cluster.packages) {
-    for (const { name, ocf, commands } of programsInStartOrder(pkg))
+    for (const { name, ocf, commands } of programsInStartOrder(pkg)) {
       add(name, ocf ? secretValues(ocf.parameters) : Object.values(commands).flatMap(inCommand));
+    }
     for (const { target } of configuredChecks(pkg)) {
       const destination = destinationOfCheck(target);
       if (destination && 'url' in destination) add(`a health check of ${pkg.name}`, secretsInUrls(destination.url));
@@ -244,8 +247,9 @@ export function listCredentials(cluster: Cluster): { owner: string; secret: stri
     }
     add(`the onDrain command of ${pkg.name}`, inCommand(pkg.onDrain));
     for (const { command } of pkg.hooks ?? []) add(`a hook of ${pkg.name}`, inCommand(command));
-    for (const { commands } of pkg.providerAddresses ?? [])
+    for (const { commands } of pkg.providerAddresses ?? []) {
       add(`a provider command of ${pkg.name}`, Object.values(commands).flatMap(inCommand));
+    }
     for (const { ssh, when } of pkg.copy ?? []) add(`a copy job of ${pkg.name}`, [ssh, when].flatMap(inCommand));
   }
   for (const to of cluster.notify) add(`${to.kind} notifications`, receiverPasswords(to));

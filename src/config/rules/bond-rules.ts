@@ -15,10 +15,11 @@ export function warnIneffectiveSteering(cluster: Cluster): ConfigFinding[] {
 /** Networks that share a standby interface also share their ping targets. */
 function hasPingTarget({ nets, nodes }: Cluster, { name }: Net): boolean {
   const joined = new Set([name]);
-  for (const reached of joined)
+  for (const reached of joined) {
     for (const node of nodes) {
       const shared = node.nets.find(({ net }) => net === reached)?.standby ?? [];
       for (const { net, standby } of node.nets) if (standby.some((nic) => shared.includes(nic))) joined.add(net);
     }
+  }
   return nets.some((net) => joined.has(net.name) && net.targets.length > 0);
 }

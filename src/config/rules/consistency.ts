@@ -30,8 +30,9 @@ const showPrefix = ({ address, prefixLength }: IpPrefix): string => `${address}/
 
 function checkNotEmpty(cluster: Cluster): ConfigFinding[] {
   const found: ConfigFinding[] = [];
-  if (cluster.nets.length === 0)
+  if (cluster.nets.length === 0) {
     found.push({ path: ['nets'], text: 'no network is defined; add at least one, such as { public: {} }' });
+  }
   if (cluster.nodes.length === 0) found.push({ path: ['nodes'], text: 'no node is defined; add at least one' });
   return found;
 }
@@ -42,23 +43,27 @@ function checkNodeNics(node: ClusterNode): ConfigFinding[] {
   const seen = new Map<string, { as: string; net: string; standsBy: boolean }>();
   const claim = (nic: string, path: ConfigKeyPath, as: string, net: string, standsBy: boolean): void => {
     const before = seen.get(nic);
-    if (before === undefined) seen.set(nic, { as, net, standsBy });
-    else if (!before.standsBy || !standsBy || before.net === net)
+    if (before === undefined) {
+      seen.set(nic, { as, net, standsBy });
+    } else if (!before.standsBy || !standsBy || before.net === net) {
       found.push({
         path,
         text: `${nic} is already ${before.as} on ${node.name}; list each interface only once, unless it is a standby that several networks share`,
       });
+    }
   };
   for (const { net, primary, standby } of node.nets) {
     const at: ConfigKeyPath = ['nodes', node.name, net];
     claim(primary, [...at, 'primary'], `the primary interface of network ${net}`, net, false);
     for (const [i, nic] of standby.entries()) {
-      if (nic === primary)
+      if (nic === primary) {
         found.push({
           path: [...at, 'standby', i],
           text: `${nic} is the primary interface and cannot also be its standby; choose another interface`,
         });
-      else claim(nic, [...at, 'standby', i], `a standby interface of network ${net}`, net, true);
+      } else {
+        claim(nic, [...at, 'standby', i], `a standby interface of network ${net}`, net, true);
+      }
     }
   }
   if (node.nets.length === 0) {
@@ -123,11 +128,12 @@ function checkSharedSettings(
     text: `${nic} is a standby for the networks ${first.name} and ${second.name}, which have different values for ${CONFIG_KEYS[key]}; use the same value in both`,
   }));
   const following = [first, second].find((net) => net.mac === 'follow');
-  if (following)
+  if (following) {
     found.push({
       path,
       text: `${nic} is a standby for the networks ${first.name} and ${second.name}, but the setting mac: follow on network ${following.name} needs a standby that is not shared; remove mac: follow, or give each network its own standby`,
     });
+  }
   return found;
 }
 
@@ -138,9 +144,11 @@ function addresses(cluster: Cluster): ConfigFinding[] {
   const claim = (prefix: IpPrefix, net: string, path: ConfigKeyPath, as: string, others: IpPrefix[] = []): void => {
     const id = withZone(prefix.address, net);
     const before = seen.get(id);
-    if (before !== undefined)
+    if (before !== undefined) {
       found.push({ path, text: `${prefix.address} is already ${before}; each address can be used only once` });
-    else seen.set(id, as);
+    } else {
+      seen.set(id, as);
+    }
     const unfit = whyNotHostAddressInSubnets(prefix, others);
     if (unfit !== null) found.push({ path, text: `${unfit}; use an ordinary unicast host address` });
   };
@@ -149,11 +157,12 @@ function addresses(cluster: Cluster): ConfigFinding[] {
       for (const [i, prefix] of own.entries()) {
         const path = ['nodes', node.name, net, 'address', i];
         claim(prefix, net, path, `the address of node ${node.name} on network ${net}`);
-        if (isLinkLocal(prefix.address))
+        if (isLinkLocal(prefix.address)) {
           found.push({
             path,
             text: `${showPrefix(prefix)} is a link-local address; use an ordinary unicast host address`,
           });
+        }
       }
     }
   }
@@ -170,11 +179,12 @@ function addresses(cluster: Cluster): ConfigFinding[] {
     for (const [i, target] of listed.entries()) {
       const before = seen.get(withZone(target.address, net));
       const path: ConfigKeyPath = [...at, i];
-      if (before !== undefined)
+      if (before !== undefined) {
         found.push({
           path,
           text: `${target.address} is ${before}; a ping target must be a machine outside the cluster, such as the router`,
         });
+      }
       if (listed.findIndex((other) => other.address === target.address) < i) {
         found.push({ path, text: `${target.address} is listed twice; remove one entry` });
       }
@@ -217,13 +227,14 @@ function linkLocalAddresses(cluster: Cluster): ConfigFinding[] {
     const path = ['packages', name, 'resources', i, 'address'];
     const { net } = resource;
     const { address } = resource.address;
-    if (isRoutedNet(cluster, net))
+    if (isRoutedNet(cluster, net)) {
       return [
         {
           path,
           text: `${address} is link-local, so it cannot move on the routed network ${net}; use a routable address`,
         },
       ];
+    }
     const twin = all.slice(0, position).find(([, , it]) => it.address.address === address && shareStandby(it.net, net));
     if (twin === undefined) return [];
     const text = `${address} is also on network ${twin[2].net}, which shares a standby with ${net}; use another address, or give each network its own standby`;
@@ -243,8 +254,9 @@ function targets(cluster: Cluster): ConfigFinding[] {
       const path: ConfigKeyPath = [...at, i];
       const alone = { ...target, prefixLength: target.family === 4 ? 32 : 128 };
       const unfit = whyNotHostAddressInSubnets(alone, prefixesOn(cluster, net, target.family));
-      if (unfit !== null)
+      if (unfit !== null) {
         found.push({ path, text: `${unfit}; use the address of another machine on the network, such as the router` });
+      }
       if (at[0] === 'nodes' || isRoutedNet(cluster, net)) continue;
       for (const { name, nets } of cluster.nodes) {
         // Skip /32 and /128 addresses, because for them only the host's routes show what is on-link.
@@ -368,13 +380,14 @@ function resourceNets(candidate: Package, cluster: Cluster, checkNet: NameCheck,
   return candidate.resources.flatMap((resource, i) => {
     if (resource.kind !== 'address') return [];
     const path: ConfigKeyPath = [...at, 'resources', i, 'net'];
-    if (resource.net === '')
+    if (resource.net === '') {
       return [
         {
           path,
           text: `baton cannot tell the network of this virtual IP; add the net key, such as net: ${cluster.nets[0]?.name}`,
         },
       ];
+    }
     const unknown = checkNet(resource.net, path);
     if (unknown.length > 0) return unknown;
     const without = cluster.nodes.find(
@@ -438,13 +451,14 @@ function switches(cluster: Cluster): ConfigFinding[] {
       const path: ConfigKeyPath = ['switches', name, i];
       const before = seen.get(port);
       seen.set(port, before ?? name);
-      if (before !== undefined)
+      if (before !== undefined) {
         return [
           {
             path,
             text: `${port} is already listed under switch ${before}; an interface can be connected to only one switch`,
           },
         ];
+      }
       return checkNic(port, path);
     }),
   );

@@ -16,12 +16,13 @@ const isWildcard = (token: string): boolean => token === '?' || (token.startsWit
 
 /** Returns a path that both jobs could copy, or null if there is none. */
 export function findCommonPath(first: CopyJob, second: CopyJob): string | null {
-  for (const a of treesOf(first, second))
+  for (const a of treesOf(first, second)) {
     for (const b of treesOf(second, first)) {
       const [short, long] = a.length <= b.length ? [a, b] : [b, a];
       if (!short.every((name, i) => mayMatchSameName(name, long[i]!))) continue;
       if (![a, b].some((tree) => excludesTree(first, tree) || excludesTree(second, tree))) return `/${long.join('/')}`;
     }
+  }
   return null;
 }
 
@@ -45,7 +46,9 @@ function canAlign(
     if (a === '*' || (isOtherPattern && b === '*')) {
       if (a !== undefined) reached.add(position + width);
       if (b !== undefined) reached.add(position + 1);
-    } else if (a !== undefined && b !== undefined && matches(a, b)) reached.add(position + width + 1);
+    } else if (a !== undefined && b !== undefined && matches(a, b)) {
+      reached.add(position + width + 1);
+    }
   }
   return false;
 }

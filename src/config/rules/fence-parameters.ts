@@ -31,13 +31,14 @@ function unknownNode(node: string, nodes: readonly string[], path: ConfigKeyPath
 function parameters({ parameters: given }: Agent, at: ConfigKeyPath): ConfigFinding[] {
   return Object.entries(given).flatMap(([name, value]): ConfigFinding[] => {
     const path = [...at, 'parameters', name];
-    if (name === 'action')
+    if (name === 'action') {
       return [
         {
           path,
           text: 'action cannot be set under parameters; set action: off or action: reboot on the fence agent itself',
         },
       ];
+    }
     return isSingleLine(value)
       ? []
       : [{ path, text: 'the value contains a line break or another control character; write it as a single line' }];
@@ -58,17 +59,21 @@ function plugs(
     return [...unknownNode(node, nodes, path), ...unfit];
   });
   if (Object.keys(all).length === 0) return found;
-  for (const name of ['plug', 'port'])
-    if (given[name] !== undefined)
+  for (const name of ['plug', 'port']) {
+    if (given[name] !== undefined) {
       found.push({
         path: [...at, 'parameters', name],
         text: `the parameter ${name} conflicts with the key plugs; remove one of them`,
       });
-  for (const node of covered)
-    if (all[node] === undefined && nodes.includes(node))
+    }
+  }
+  for (const node of covered) {
+    if (all[node] === undefined && nodes.includes(node)) {
       found.push({
         path: [...at, 'plugs'],
         text: `this agent must fence node ${node}, but its plugs setting has no entry for that node; add the plug (the outlet, port or VM name) of ${node}`,
       });
+    }
+  }
   return found;
 }

@@ -39,8 +39,9 @@ export function checkFloatingMacs(cluster: Cluster): ConfigFinding[] {
       found.push({ path, text });
     }
     const before = first.get(mac);
-    if (before === undefined) first.set(mac, use);
-    else if (before.package !== use.package || before.net !== use.net) {
+    if (before === undefined) {
+      first.set(mac, use);
+    } else if (before.package !== use.package || before.net !== use.net) {
       const text = `${mac} is already used by package ${before.package} on network ${before.net}; virtual IPs can share a MAC address only within one package and network`;
       found.push({ path, text });
     }
@@ -58,19 +59,21 @@ function checkMacvlanNames(cluster: Cluster, uses: readonly Use[]): ConfigFindin
     const taken = new Map<string, string>();
     for (const { net, primary, standby } of nets) {
       for (const nic of [primary, ...standby]) {
-        if (isMacvlanName(nic))
+        if (isMacvlanName(nic)) {
           found.push({
             path: ['nodes', node, net],
             text: `the interface name ${nic} is reserved for the macvlan devices that baton creates; use another interface, or rename this one`,
           });
+        }
         for (const { mac, path } of uses.filter((use) => use.net === net)) {
           const name = macvlanName(nic, mac);
           const other = taken.get(name);
-          if (other !== undefined && other !== mac)
+          if (other !== undefined && other !== mac) {
             found.push({
               path,
               text: `the MAC addresses ${mac} and ${other} would get the same macvlan device name (${name}) on ${node}; change one of them`,
             });
+          }
           taken.set(name, mac);
         }
       }

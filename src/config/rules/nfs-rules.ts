@@ -70,15 +70,17 @@ function warnServerState(pkg: Package): ConfigFinding[] {
   const earlier = order.slice(0, order.indexOf(server)).filter(isProgramResource);
   const texts: string[] = [];
   // The default scope is the host name.
-  if (!parameters['nfs_server_scope'] && !earlier.some(({ hostname }) => hostname))
+  if (!parameters['nfs_server_scope'] && !earlier.some(({ hostname }) => hostname)) {
     texts.push(
       `without nfs_server_scope, NFS 4 clients take each node for a different server, and lose their locks in a failover; add the parameter nfs_server_scope: ${pkg.name}`,
     );
+  }
   const mountsState = earlier.some(({ mountPoint = '/' }) => isPathWithin(mountPoint, '/var/lib/nfs'));
-  if (!parameters['nfs_shared_infodir'] && !mountsState)
+  if (!parameters['nfs_shared_infodir'] && !mountsState) {
     texts.push(
       'without nfs_shared_infodir, the list of clients stays on the failed node, so they lose their locks in a failover; set that parameter to a directory on the shared disk',
     );
+  }
   return texts.map((text) => resourceFinding(pkg, server, text));
 }
 
@@ -118,8 +120,9 @@ function warnNotification({ packages }: Cluster, pkg: Package): ConfigFinding[] 
   }
   // A script or a unit after the address may send the notification.
   const mayNotify = programs.some((it) => it.ocf === undefined && addressesBefore(it).length > 0);
-  if (isOcfTrue(isSilent) && !hasNotifier && !mayNotify)
+  if (isOcfTrue(isSilent) && !hasNotifier && !mayNotify) {
     found.push(resourceFinding(pkg, server, `no resource sends a reboot notification, ${lost}; ${add}`));
+  }
   for (const program of pkg.resources.filter(isProgramResource)) {
     const sources = notificationSources(program);
     if (sources === null) continue;

@@ -71,9 +71,9 @@ function checkCommonNode(candidate: Package, group: readonly Package[], at: Conf
   if (group.length < 2) return [];
   const names = group.map(({ name }) => name).join(', ');
   const members = new Set(group.map(({ name }) => name));
-  for (const { name, excludes, dependsOn } of group)
-    for (const other of excludes)
-      if (members.has(other) && !dependsOn.includes(other))
+  for (const { name, excludes, dependsOn } of group) {
+    for (const other of excludes) {
+      if (members.has(other) && !dependsOn.includes(other)) {
         return [
           {
             path: [...at, 'dependsOn'],
@@ -81,6 +81,9 @@ function checkCommonNode(candidate: Package, group: readonly Package[], at: Conf
             text: `packages ${names} must run on the same node because of dependsOn, but ${name} excludes ${other}; remove the dependency or the exclusion`,
           },
         ];
+      }
+    }
+  }
   if (candidate.nodes.some((node) => group.every(({ nodes }) => nodes.includes(node)))) return [];
   return [
     {

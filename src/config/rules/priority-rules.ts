@@ -24,15 +24,18 @@ function checkPriorityList({ name, nodes, failover, nodePriorities = {}, checks 
     atKey: true,
     text,
   });
-  if (failover === 'manual' || failover === 'never')
+  if (failover === 'manual' || failover === 'never') {
     return [at(`with failover: ${failover}, baton never chooses a node by priority; remove one of the two keys`)];
-  if (checks.filter(({ weight }) => weight !== undefined).length > WEIGHTED_CHECKS_MAX)
+  }
+  if (checks.filter(({ weight }) => weight !== undefined).length > WEIGHTED_CHECKS_MAX) {
     return [at(`a package can have at most ${WEIGHTED_CHECKS_MAX} checks with a weight; combine some in one command`)];
+  }
   const unlistedNodes = Object.keys(nodePriorities).filter((node) => !nodes.includes(node));
-  if (unlistedNodes.length > 0)
+  if (unlistedNodes.length > 0) {
     return unlistedNodes.map((node) =>
       at(`${node} is not in the node list of package ${name}; add it to nodes, or remove its priority`, node),
     );
+  }
   const missing = nodes.filter((node) => nodePriorities[node] === undefined);
   if (missing.length === 0) return [];
   return [at(`every node of package ${name} needs a priority; add one for ${missing.join(', ')}`)];

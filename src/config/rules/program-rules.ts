@@ -14,7 +14,7 @@ export function checkPackagePrograms({ packages }: Cluster): ConfigFinding[] {
 
 function checkProgramKeys(pkg: Package): ConfigFinding[] {
   const at = ['packages', pkg.name];
-  if (pkg.resources.every(({ kind }) => kind === 'address'))
+  if (pkg.resources.every(({ kind }) => kind === 'address')) {
     return (['exclusive', 'answers', 'onFailure'] as const)
       .filter((key) => pkg[key] !== undefined)
       .map((key) => ({
@@ -22,6 +22,7 @@ function checkProgramKeys(pkg: Package): ConfigFinding[] {
         atKey: true,
         text: `${key} applies only to programs, and package ${pkg.name} has none; remove the key`,
       }));
+  }
   if (pkg.exclusive !== undefined) return [];
   const text = `package ${pkg.name} has programs, so it needs the exclusive key; set exclusive: false if they can safely run on two nodes for a moment (a web server), or exclusive: true if they cannot (a database, a shared disk)`;
   return [{ path: at, atKey: true, text }];
@@ -51,13 +52,14 @@ function checkWarmPrograms({ name, resources }: Package): ConfigFinding[] {
   return resources.flatMap((resource, i): ConfigFinding[] => {
     if (resource.kind === 'address' || !resource.warm) return [];
     const path = ['packages', name, 'resources', i, 'warm'];
-    if (isStorageResource(resource))
+    if (isStorageResource(resource)) {
       return [
         {
           path,
           text: 'a storage resource cannot have warm: true, because that setting keeps it active on all nodes at once; remove the warm key',
         },
       ];
+    }
     const isFirst = !resource.deferred && resources.slice(0, i).every((it) => it.kind !== 'address' && it.warm);
     return isFirst
       ? []

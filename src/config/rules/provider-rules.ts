@@ -21,18 +21,21 @@ export function checkProviderAddresses({ packages }: Cluster): ConfigFinding[] {
       const owner = owners.get(label);
       owners.set(label, owner ?? pkg.name);
       const problems = idProblems(pkg, entry);
-      if (owner !== undefined)
+      if (owner !== undefined) {
         problems.push({ path: ['address'], text: `${label} is already a provider address of package ${owner}` });
-      if (entry.provider === 'hetzner-floating-ip' && !/^[\d.]+$|::\/64$/.test(entry.address))
+      }
+      if (entry.provider === 'hetzner-floating-ip' && !/^[\d.]+$|::\/64$/.test(entry.address)) {
         problems.push({
           path: ['address'],
           text: 'a floating IP is one IPv4 address or a whole IPv6 /64, such as "2001:db8:1:2::/64"',
         });
-      if (entry.provider === 'aws-private-ip' && !/^[\d.]+$/.test(entry.address))
+      }
+      if (entry.provider === 'aws-private-ip' && !/^[\d.]+$/.test(entry.address)) {
         problems.push({
           path: ['address'],
           text: 'a secondary private address is a single IPv4 address, such as 10.0.1.100; for IPv6, use aws-route',
         });
+      }
       if (entry.provider === 'aws-elastic-ip') problems.push(...elasticIpProblems(entry, elasticIps));
       return problems.map(({ path, text }) => ({
         path: ['packages', pkg.name, 'providerAddresses', i, ...path],
@@ -44,8 +47,9 @@ export function checkProviderAddresses({ packages }: Cluster): ConfigFinding[] {
 
 /** `known` maps each ID to the first Elastic IP that uses it. Two of them would keep displacing each other there. */
 function elasticIpProblems({ address, ids }: ProviderAddress, known: Map<string, string>): ConfigFinding[] {
-  if (!/^[\d.]+$/.test(address))
+  if (!/^[\d.]+$/.test(address)) {
     return [{ path: ['address'], text: 'an Elastic IP is a single IPv4 address, such as 203.0.113.10' }];
+  }
   return Object.entries(ids).flatMap(([node, id]) => {
     const other = known.get(id) ?? address;
     known.set(id, other);

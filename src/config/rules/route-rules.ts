@@ -38,8 +38,9 @@ function whyKernelRejects(route: string): string | null {
   // An encapsulation has addresses and keywords of its own.
   if (words.includes('encap')) return null;
   const prefix = family === 4 ? parsePrefix(destination, false) : null;
-  if (prefix !== null && subnetCidr(prefix) !== `${prefix.address}/${prefix.prefixLength}`)
+  if (prefix !== null && subnetCidr(prefix) !== `${prefix.address}/${prefix.prefixLength}`) {
     return `its destination is not the start of a network; write ${subnetCidr(prefix)}`;
+  }
   // The program `ip` accepts abbreviated types.
   const needsNextHop = !words.some(
     (word) => word === 'nhid' || TYPES_WITHOUT_NEXT_HOP.some((type) => type.startsWith(word)),
@@ -47,8 +48,9 @@ function whyKernelRejects(route: string): string | null {
   for (const { via, dev, isOnLink } of hops) {
     if (dev !== undefined) continue;
     if (via === undefined && needsNextHop) return 'it has neither "via" nor "dev"';
-    if (via !== undefined && (isOnLink || (parseAddress(via)?.family === 6 && isLinkLocal(via))))
+    if (via !== undefined && (isOnLink || (parseAddress(via)?.family === 6 && isLinkLocal(via)))) {
       return `the gateway ${via} needs an interface; add it, as in "via ${via} dev eth0"`;
+    }
   }
   return null;
 }

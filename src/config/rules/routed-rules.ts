@@ -9,54 +9,59 @@ const atKey = (path: ConfigKeyPath, text: string): ConfigFinding => ({ path, atK
 export function checkRoutedNets(cluster: Cluster): ConfigFinding[] {
   const found: ConfigFinding[] = [];
   for (const { name, routed, mac } of cluster.nets) {
-    if (routed && mac === 'follow')
+    if (routed && mac === 'follow') {
       found.push(
         atKey(
           ['nets', name, 'mac'],
           'mac: follow needs standby interfaces, which a routed network cannot have; remove the mac key',
         ),
       );
+    }
   }
   for (const node of cluster.nodes) {
     for (const { net, standby, targets } of node.nets) {
       const at = ['nodes', node.name, net];
       const isRouted = isRoutedNet(cluster, net);
-      if (isRouted && standby.length > 0)
+      if (isRouted && standby.length > 0) {
         found.push(
           atKey(
             [...at, 'standby'],
             `network ${net} is routed, and a standby interface needs poll frames and gratuitous ARP; remove the standby key, and use a bond as the primary interface for redundant links`,
           ),
         );
-      if (!isRouted && targets !== undefined)
+      }
+      if (!isRouted && targets !== undefined) {
         found.push(
           atKey(
             [...at, 'targets'],
             `a node can have its own ping targets only on a routed network; move them to the targets of network ${net}, or set routed: true there`,
           ),
         );
+      }
     }
   }
   for (const pkg of cluster.packages) {
     const at = ['packages', pkg.name];
     for (const [i, resource] of pkg.resources.entries()) {
       if (resource.kind !== 'address' || !isRoutedNet(cluster, resource.net)) continue;
-      if (resource.mac !== undefined)
+      if (resource.mac !== undefined) {
         found.push(
           atKey(
             [...at, 'resources', i, 'mac'],
             `network ${resource.net} is routed, so a MAC address cannot move between its nodes; remove the mac key`,
           ),
         );
+      }
     }
     const routedNet = pkg.drainMs === undefined ? undefined : routedNetOf(cluster, pkg);
-    if (routedNet !== undefined)
+    if (routedNet !== undefined) {
       found.push(
         atKey(
           [...at, 'drain'],
           `drain forwards Ethernet frames between the nodes, which is impossible on the routed network ${routedNet}; remove the drain key`,
         ),
       );
+    }
   }
   return found;
 }
@@ -66,8 +71,9 @@ export function checkAdvertisedPrefixLengths(cluster: Cluster): ConfigFinding[] 
     .filter(({ providerAddresses, probePort }) => providerAddresses === undefined && probePort === undefined)
     .flatMap(({ name, resources }) =>
       resources.flatMap((resource, i): ConfigFinding[] => {
-        if (resource.kind !== 'address' || !isRoutedNet(cluster, resource.net) || isHostPrefix(resource.address))
+        if (resource.kind !== 'address' || !isRoutedNet(cluster, resource.net) || isHostPrefix(resource.address)) {
           return [];
+        }
         const text = `network ${resource.net} is routed, and the nodes advertise only single addresses; remove the prefix length /${resource.address.prefixLength}`;
         return [{ path: ['packages', name, 'resources', i, 'address'], text, ...NEWER_RULE }];
       }),

@@ -98,8 +98,9 @@ export function whyNotHostAddress(prefix: IpPrefix): string | null {
     if (first >= 224) return 'a multicast address';
     if (prefixLength < 31) {
       const net = ip6addr.createCIDR(address, prefixLength);
-      if (net.first().toString() !== address && net.broadcast().toString() === address)
+      if (net.first().toString() !== address && net.broadcast().toString() === address) {
         return 'the broadcast address of its prefix';
+      }
       if (net.address().toString() === address) return 'the network address of its prefix';
     }
     return null;

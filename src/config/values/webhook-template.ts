@@ -24,8 +24,9 @@ export function fillTemplate(
   type: TemplateContentType,
   values: Partial<Record<TemplateField, string | undefined>>,
 ): string {
-  if (type !== 'application/json')
+  if (type !== 'application/json') {
     return template.replace(PLACEHOLDER, (_, name: TemplateField) => ESCAPES[type](values[name] ?? ''));
+  }
   let isInString = false;
   return template.replace(JSON_TOKEN, (token, name: TemplateField | undefined) => {
     if (token === '"') isInString = !isInString;
@@ -37,12 +38,14 @@ export function fillTemplate(
 /** Returns what is wrong with the template, or null. It never quotes the template, which may contain a token. */
 export function templateProblem(template: string, type: TemplateContentType): string | null {
   if (template.length > TEMPLATE_LENGTH_MAX) return `the template is longer than ${TEMPLATE_LENGTH_MAX} characters`;
-  if (template.replace(PLACEHOLDER, ' ').includes('{{'))
+  if (template.replace(PLACEHOLDER, ' ').includes('{{')) {
     return `the template has an unknown placeholder; write {{NAME}} with one of these names: ${TEMPLATE_FIELDS.join(', ')}`;
+  }
   if (type !== 'application/json') return null;
   try {
-    for (const values of [{}, Object.fromEntries(TEMPLATE_FIELDS.map((name) => [name, 'x']))])
+    for (const values of [{}, Object.fromEntries(TEMPLATE_FIELDS.map((name) => [name, 'x']))]) {
       JSON.parse(fillTemplate(template, type, values));
+    }
     return null;
   } catch {
     return 'the template is not valid JSON; correct it, or set contentType for another kind of body';

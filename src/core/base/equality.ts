@@ -22,8 +22,9 @@ export function isDeepEqual(first: unknown, second: unknown): boolean {
 
 function isDeepEqualArray(first: unknown, second: unknown): boolean {
   if (!Array.isArray(first) || !Array.isArray(second) || first.length !== second.length) return false;
-  for (let at = 0; at < first.length; at++)
+  for (let at = 0; at < first.length; at++) {
     if (first[at] !== second[at] && !isDeepEqual(first[at], second[at])) return false;
+  }
   return true;
 }
 

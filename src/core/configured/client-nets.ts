@@ -10,8 +10,9 @@ export const clientNetsByPackage = memoizeByObject(
 
 function clientNets({ nets, nodes }: Pick<Cluster, 'nets' | 'nodes'>, pkg: Package): string[] {
   const named = pkg.resources.flatMap((it) => (it.kind === 'address' ? [it.net] : []));
-  if (named.length > 0 || (pkg.providerAddresses === undefined && pkg.probePort === undefined))
+  if (named.length > 0 || (pkg.providerAddresses === undefined && pkg.probePort === undefined)) {
     return [...new Set(named)];
+  }
   // A provider or a load balancer delivers to the node's own address, on a network that the file does not name.
   const members = nodes.filter(({ name }) => pkg.nodes.includes(name));
   const shared = nets.filter(

@@ -13,10 +13,12 @@ export function namesRemovedFromConfig(before: Cluster, after: Cluster, self: st
 
 function namesIn({ nodes, nets, packages }: Cluster, self: string): Set<string> {
   const names = [...nodes, ...nets, ...packages].map(({ name }) => name);
-  for (const { primary, standby } of nodes.find(({ name }) => name === self)?.nets ?? [])
+  for (const { primary, standby } of nodes.find(({ name }) => name === self)?.nets ?? []) {
     names.push(primary, ...standby);
-  for (const resource of packages.flatMap(({ resources }) => resources))
+  }
+  for (const resource of packages.flatMap(({ resources }) => resources)) {
     if (resource.kind === 'address') names.push(withZone(resource.address.address, resource.net));
+  }
   return new Set(names);
 }
 

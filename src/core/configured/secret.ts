@@ -107,12 +107,14 @@ export function redactSecrets(line: string, secrets: readonly string[], before =
   for (const secret of secrets.filter((it) => it !== '').sort((a, b) => b.length - a.length)) {
     for (let cut = 1; cut < secret.length; cut++) {
       const rest = secret.slice(cut, cut + line.length);
-      if (before.endsWith(secret.slice(0, cut)) && line.startsWith(rest))
+      if (before.endsWith(secret.slice(0, cut)) && line.startsWith(rest)) {
         line = REDACTED_PLACEHOLDER + line.slice(rest.length);
+      }
     }
     line = line.replaceAll(secret, REDACTED_PLACEHOLDER);
-    for (let length = secret.length - 1; length >= MIN_REVEALING_LENGTH; length--)
+    for (let length = secret.length - 1; length >= MIN_REVEALING_LENGTH; length--) {
       if (line.endsWith(secret.slice(0, length))) line = line.slice(0, -length) + REDACTED_PLACEHOLDER;
+    }
   }
   return line;
 }

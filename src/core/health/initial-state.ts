@@ -48,10 +48,13 @@ export function initialState(env: NodeEnvironment, now: Ms): HealthState {
     clusterTag: clusterNameHash(env.cluster.name),
     dueAt: FAR_FUTURE,
   };
-  for (const node of env.cluster.nodes)
-    for (const part of node.nets)
-      for (const nic of [part.primary, ...part.standby])
+  for (const node of env.cluster.nodes) {
+    for (const part of node.nets) {
+      for (const nic of [part.primary, ...part.standby]) {
         state.netOf[nicKey(node.name, nic)] = bridgedNetName(env, part.net);
+      }
+    }
+  }
   const primaries = new Set(env.self.nets.map(({ primary }) => primary));
   const names = new Set(env.self.nets.map(({ net }) => bridgedNetName(env, net)));
   [...names].forEach((name, i) => {

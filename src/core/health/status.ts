@@ -222,7 +222,8 @@ function matrix(context: HealthContextWithoutActions, net: NetState): HealthNetS
     const nic = state.nics[name]!;
     for (const [from, heard] of Object.entries(nic.hears)) add(from, nic.key, heard.at);
   }
-  for (const [to, report] of Object.entries(net.reports))
+  for (const [to, report] of Object.entries(net.reports)) {
     for (const [from, { at }] of Object.entries(receptionTimesInReport(report))) add(from, to, at);
+  }
   return pairs;
 }

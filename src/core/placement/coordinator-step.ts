@@ -68,8 +68,9 @@ export function coordinatePlacements(
     cause,
     context.out,
   );
-  if (version === null) resetTasksForReplanning(context, beginning);
-  else {
+  if (version === null) {
+    resetTasksForReplanning(context, beginning);
+  } else {
     for (const task of beginning.tasks) task.begun = true;
     recordProposal(context, snapshot, decided, formatStateVersion(version));
   }
@@ -113,8 +114,9 @@ function recordProposal(
   for (const [name, next] of Object.entries(change)) {
     const verdict = verdicts[name]!;
     const before = snapshot.clusterState.placements[name] ?? null;
-    if (next.state === 'run') recordStart(context, name, before?.node ?? null, next, verdict, version);
-    else {
+    if (next.state === 'run') {
+      recordStart(context, name, before?.node ?? null, next, verdict, version);
+    } else {
       const evidence = { version, why: verdict.why.map(context.env.wording.reason) };
       logEvent(context, {
         event: 'placed',

@@ -47,9 +47,11 @@ export function trackActivePlacement(context: ReachabilityContext, probed: Probe
   const { state, now } = context;
   const known = state.packages[probed.pkg.name]!;
   const hasRelay = isRelayed(storedClusterState(context.membership)?.placements[probed.pkg.name]);
-  if (hasRelay) known.forwardedUntil = FAR_FUTURE;
-  else if (known.forwardedUntil === FAR_FUTURE)
+  if (hasRelay) {
+    known.forwardedUntil = FAR_FUTURE;
+  } else if (known.forwardedUntil === FAR_FUTURE) {
     known.forwardedUntil = now + forwardingMs(context.env.cluster, probed.pkg.name) + FORWARDING_MARGIN_MS;
+  }
   const active = findActivePlacement(context, probed);
   const isSameNode = active?.node === known.active?.node;
   if (isSameNode && active?.tag === known.active?.tag && active?.relay === known.active?.relay) return;

@@ -25,9 +25,10 @@ export function reportHandshakes(context: ReachabilityContext, probed: readonly 
     const { active, clients } = state.packages[pkg.name]!;
     if (active?.node !== env.self.name) continue;
     const ports = Object.values(clients.ports).filter(({ protocol }) => protocol === 'tcp');
-    for (const net of clientNetsByPackage(env.cluster)[pkg.name] ?? [])
+    for (const net of clientNetsByPackage(env.cluster)[pkg.name] ?? []) {
       if (ports.some(isServing)) byNet[net] = 'pass';
       else if (ports.some(isUnanswered)) byNet[net] ??= 'fail';
+    }
   }
   setHandshakes({ env, state: health, now }, byNet);
 }

@@ -61,8 +61,9 @@ export function runDueOutsideChecks(context: ReachabilityContext): void {
   }
   const retries = due.filter(({ own }) => own.misses > 0 && own.result !== 'pending').slice(0, RETRIES_FIRST_MAX);
   const routine = due.filter((it) => !retries.includes(it));
-  for (const list of [retries, routine])
+  for (const list of [retries, routine]) {
     for (const it of takeWithinRateLimit(context, 'check', list)) begin(context, it);
+  }
 }
 
 function begin(context: ReachabilityContext, it: OwnCheck): void {
@@ -96,7 +97,7 @@ function confirmByArrivals(context: ReachabilityContext, it: OwnCheck): void {
 /** Records the ports at which the attempts of other nodes have arrived. */
 export function recordArrivals(context: ReachabilityContext, ports: readonly ServicePort[]): void {
   const { env, state, now } = context;
-  for (const probed of probedPackages(env.cluster))
+  for (const probed of probedPackages(env.cluster)) {
     for (const { index } of ports.flatMap((port) => checksOf(probed, port))) {
       const { own } = state.probes[index]!;
       if (own.arrivals === undefined) continue;
@@ -105,6 +106,7 @@ export function recordArrivals(context: ReachabilityContext, ports: readonly Ser
       own.dueAt = now;
       requestRound(context);
     }
+  }
 }
 
 function run({ state, out }: ReachabilityContext, { name, check, own }: OwnCheck, target: CheckTarget): void {
@@ -115,27 +117,31 @@ function run({ state, out }: ReachabilityContext, { name, check, own }: OwnCheck
 /** Handles the result of a check. `passes` is null if the attempt gave no result. */
 export function handleOutsideResult(context: ReachabilityContext, id: number, passes: boolean | null): void {
   const { env, state, now } = context;
-  for (const { pkg, probes } of probedPackages(env.cluster))
+  for (const { pkg, probes } of probedPackages(env.cluster)) {
     for (const check of probes) {
       const probe = state.probes[check.index]!;
       const { own } = probe;
       if (own.id !== id || check.kind !== 'check') continue;
       delete own.id;
-      if (passes === null) Object.assign(own, { askedAt: null, dueAt: now + check.retryMs });
-      else if (state.packages[pkg.name]!.active?.node === env.self.name)
+      if (passes === null) {
+        Object.assign(own, { askedAt: null, dueAt: now + check.retryMs });
+      } else if (state.packages[pkg.name]!.active?.node === env.self.name) {
         confirm(context, { name: pkg.name, check, own }, passes);
-      else if (passes) recordSuccess(context, probe, check.everyMs);
-      else {
+      } else if (passes) {
+        recordSuccess(context, probe, check.everyMs);
+      } else {
         recordMiss(context, probe, check.retryMs);
         if (probe.isVerified && own.misses >= check.fall) setResult(context, own, 'fails');
       }
       return;
     }
+  }
 }
 
 function confirm(context: ReachabilityContext, { name, check, own }: OwnCheck, passes: boolean): void {
-  if (own.result === 'pending' && own.arrivals === undefined && (passes || !check.control))
+  if (own.result === 'pending' && own.arrivals === undefined && (passes || !check.control)) {
     announceAgain(context, name);
+  }
   Object.assign(own, { askedAt: null, dueAt: context.now + Math.max(CONFIRMATION_PAUSE_MS, check.retryMs) });
   if (check.control) setResult(context, own, passes ? 'fails' : 'inconclusive');
   else setResult(context, own, passes ? 'passes' : 'fails');

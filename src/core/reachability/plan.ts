@@ -113,9 +113,11 @@ function namedPorts(pkg: Package, addresses: readonly string[]): Pick<ProbedPack
   for (const [origin, ports] of [
     ['configured', pkg.ports ?? []],
     ['check', checked],
-  ] as const)
-    for (const { protocol, port } of ports)
+  ] as const) {
+    for (const { protocol, port } of ports) {
       if (!named.has(`${port}/${protocol}`)) named.set(`${port}/${protocol}`, { protocol, port, origin });
+    }
+  }
   return {
     ports: addresses.flatMap((address) => [...named.values()].map((port) => ({ address, ...port }))),
     checkedPorts: new Set(checked.map(({ protocol, port }) => `${port}/${protocol}`)),
@@ -133,8 +135,9 @@ function pingProbes(cluster: Cluster, { nodes }: Package, { net, address: ip }: 
   for (const node of nodes) {
     // The reversal puts the shared targets first, so that each has the same position on every node.
     const targets = pingTargetsOf(cluster, node, net).filter(({ family }) => family === ip.family);
-    for (const [i, { address }] of targets.reverse().entries())
+    for (const [i, { address }] of targets.reverse().entries()) {
       (probes[i] ??= { kind: 'ping', address: ip.address, net, targets: {} }).targets[node] = address;
+    }
   }
   return probes;
 }

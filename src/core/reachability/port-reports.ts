@@ -74,13 +74,17 @@ export function publishPorts({ env, state, health }: ReachabilityContext): void 
       entry !== undefined && (entry.fault !== null || entry.asksObservers || entry.connection !== 'pending');
     report.urgent = entries.flatMap((entry, i) => (isUrgent(entry) || isUrgent(report.entries[i]) ? i : []));
     report.entries = entries;
-  } else if (report.entries.length <= ENTRIES_MAX) return;
+  } else if (report.entries.length <= ENTRIES_MAX) {
+    return;
+  }
   const { entries, urgent } = report;
   const chosen = new Set<number>();
-  for (let left = Math.min(urgent.length, URGENT_MAX); left > 0; left--)
+  for (let left = Math.min(urgent.length, URGENT_MAX); left > 0; left--) {
     chosen.add(urgent[(report.urgentCursor = (report.urgentCursor + 1) % urgent.length)]!);
-  while (chosen.size < Math.min(entries.length, ENTRIES_MAX))
+  }
+  while (chosen.size < Math.min(entries.length, ENTRIES_MAX)) {
     chosen.add((report.cursor = (report.cursor + 1) % entries.length));
+  }
   const part = chosen.size === 0 ? null : encodePortReport([...chosen].map((i) => entries[i]!));
   setRecurringPart(health, PART_KIND.ports, part);
 }
@@ -104,8 +108,9 @@ export function readPortReport(context: ReachabilityContext, heard: HeardFrom, b
   if (text === last?.text) return;
   const entries = decodePortReport(bytes);
   const { list } = virtualIps(env.cluster);
-  if (entries === null || entries.some(({ address }) => address >= list.length))
+  if (entries === null || entries.some(({ address }) => address >= list.length)) {
     return countDroppedInput(health, 'heartbeat-malformed');
+  }
   for (const entry of entries) readEntry(context, node, entry);
 }
 
@@ -141,8 +146,9 @@ function readEntry(context: ReachabilityContext, node: string, entry: PortReport
   else port.excludesObservers ||= isRecalled && entry.excludesObservers;
   port.isRetired ||= (isRecalled || entry.isActive) && entry.isRetired;
   const failedOn = nodes[entry.failedOn - 1];
-  if (isRecalled && failedOn !== undefined && !port.view?.isServed)
+  if (isRecalled && failedOn !== undefined && !port.view?.isServed) {
     port.failure ??= { node: failedOn, fault: entry.fault ?? 'no-reply', since: now, lagMs: 0 };
+  }
   clients.dueAt = now;
   const hasOnlyNewCounts =
     before && isDeepEqual({ ...entry, attempts: before.attempts, answered: before.answered }, before);

@@ -44,12 +44,14 @@ export function sendDuePings(context: ReachabilityContext): void {
       if (ping.kind !== 'ping' || target === undefined) continue;
       const probe = state.probes[ping.index]!;
       const { own } = probe;
-      if (own.askedAt !== null && now >= own.askedAt + RETRY_MS)
+      if (own.askedAt !== null && now >= own.askedAt + RETRY_MS) {
         recordLostPing(context, pkg.name, probe, (state.controlAnsweredAt[target] ?? NEVER) >= own.askedAt);
+      }
       const isQuick = probe.isVerified && isUndecided(own) && places-- > 0;
       state.isUrgent ||= isQuick;
-      if (own.askedAt === null && (isQuick || now >= own.dueAt))
+      if (own.askedAt === null && (isQuick || now >= own.dueAt)) {
         (isQuick ? confirming : routine).push({ ...probe, ping, target });
+      }
     }
   }
   send(context, [...confirming, ...takeWithinRateLimit(context, 'ping', routine)]);
@@ -67,9 +69,11 @@ function recordLostPing(context: ReachabilityContext, name: string, probe: Probe
   // The time in which the target answered nobody is no evidence of an outage.
   if (own.result === 'inconclusive' && !hasControl) own.missedSince = context.now;
   if (own.controlled === LOSSES_TO_ANNOUNCE) announceAgain(context, name);
-  if (own.controlled >= LOSSES_TO_FAIL) setResult(context, own, 'fails');
-  else if (own.controlled <= -LOSSES_TO_FAIL || (own.result !== 'fails' && own.misses >= 3 * LOSSES_TO_FAIL))
+  if (own.controlled >= LOSSES_TO_FAIL) {
+    setResult(context, own, 'fails');
+  } else if (own.controlled <= -LOSSES_TO_FAIL || (own.result !== 'fails' && own.misses >= 3 * LOSSES_TO_FAIL)) {
     setResult(context, own, 'inconclusive');
+  }
 }
 
 /** The controls go last, so that a router that limits its replies drops a control before it drops a probe. */
@@ -109,10 +113,12 @@ export function ownAddressToward(
 
 const pingsByVirtualIp = memoizeByObject((cluster: Cluster) => {
   const byAddress = new Map<string, { name: string; pings: (Probe & PingProbe)[] }>();
-  for (const { name, resources } of cluster.packages)
+  for (const { name, resources } of cluster.packages) {
     for (const it of resources) if (it.kind === 'address') byAddress.set(it.address.address, { name, pings: [] });
-  for (const { probes } of probedPackages(cluster))
+  }
+  for (const { probes } of probedPackages(cluster)) {
     for (const probe of probes) if (probe.kind === 'ping') byAddress.get(probe.address)?.pings.push(probe);
+  }
   return byAddress;
 });
 
@@ -121,6 +127,7 @@ export function handlePingReply(context: ReachabilityContext, source: string, ta
   const found = pingsByVirtualIp(env.cluster).get(source);
   if (found === undefined) return void (state.controlAnsweredAt[target] = now);
   const ping = found.pings.find(({ targets }) => targets[env.self.name] === target);
-  if (ping !== undefined && state.packages[found.name]?.active?.node === env.self.name)
+  if (ping !== undefined && state.packages[found.name]?.active?.node === env.self.name) {
     recordSuccess(context, state.probes[ping.index]!, INTERVAL_MS);
+  }
 }

@@ -38,8 +38,9 @@ export function pingSilentNodes({ env, state, health, membership, now, out }: Re
 }
 
 export function recordReplyOfSilentNode({ state, now }: ReachabilityContext, target: string): void {
-  for (const known of Object.values(state.silentNodes))
+  for (const known of Object.values(state.silentNodes)) {
     if (known.target === target && now < known.until) known.answeredAt = now;
+  }
 }
 
 /** Returns whether the pings to a silent node's virtual IP give no sign yet that it has stopped answering. */

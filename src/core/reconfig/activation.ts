@@ -54,8 +54,9 @@ export function handleRevisionReport(context: ReconfigContext, node: string, rep
   if (before !== undefined && compareRevisions(report.revision, before.revision) < 0) return false;
   state.peerReports[node] = report;
   const hasTaken = report.runs && (before?.runs !== true || compareRevisions(report.revision, before.revision) > 0);
-  if (hasTaken && runsRevision(state.file, report.revision))
+  if (hasTaken && runsRevision(state.file, report.revision)) {
     membership.resendClusterStateToNode(context.membership, context.now, node);
+  }
   if (order > 0) recordCommittedRevision(context, report.revision, report.isOnProbation);
   else if (order === 0 && report.runs && !report.isOnProbation) state.known!.isOnProbation = false;
   return order > 0 || !isDeepEqual(before, report);
@@ -81,8 +82,9 @@ export function activateCommittedRevision(context: ReconfigContext): boolean {
   if (
     membershipState.kind === 'off' ||
     (isInformed && compareRevisions(applied, known.revision) === 0 && !clusterState.file?.trial)
-  )
+  ) {
     known.isOnProbation = false;
+  }
   if (hasQuorumForConfig) state.ledAt = now;
   if (isBehind(context)) return activateKnownRevision(context, known);
   if (file.fallback === undefined || file.leftWith !== undefined) return false;
@@ -133,14 +135,17 @@ function activateKnownRevision(
     }
     return true;
   }
-  if (!change.nodes.includes(env.self.name)) saveRunningConfig(context, { ...state.file, leftWith: revision });
+  if (!change.nodes.includes(env.self.name)) {
+    saveRunningConfig(context, { ...state.file, leftWith: revision });
+  }
   // Delay a restart until the peers have learned of the revision, because they may not understand this node afterwards.
-  else if (!change.restarts || now >= at + 2 * env.cluster.timing.heartbeatMs)
+  else if (!change.restarts || now >= at + 2 * env.cluster.timing.heartbeatMs) {
     requestActivation(
       context,
       { id, revision, ...revisionOrigin(context, revision), ...(isOnProbation && { fallback: state.file.id }) },
       change,
     );
+  }
   return true;
 }
 

@@ -107,7 +107,9 @@ export function handleChunk(
   if (text.chunks.length >= count) {
     state.texts[id] = { is: 'being-read', usedAt: now };
     out.push({ ...readAction(context, id), parcel: text.chunks.join('') });
-  } else if (text.chunks.length === text.askedFor) requestChunks(context, id, text);
+  } else if (text.chunks.length === text.askedFor) {
+    requestChunks(context, id, text);
+  }
 }
 
 /** Removes expired texts from the cache. Returns the time at which the next text expires, or null if the cache is empty. */

@@ -158,18 +158,20 @@ function answerFromKnownRevision(
   const number = revisionNumber(known?.revision);
   if (request.ask === 'file-plan') return null;
   if (request.ask === 'file-keep') {
-    if (number > base)
+    if (number > base) {
       return {
         ok: false,
         code: 'wrong-state',
         text: `revision ${base} has already been rolled back or replaced. Revision ${number} is active`,
       };
+    }
     return known?.isOnProbation
       ? null
       : { ok: true, text: `revision ${number} is confirmed and will not roll back`, data: { number } };
   }
-  if (known?.revision.id === request.id)
+  if (known?.revision.id === request.id) {
     return { ok: true, text: `the configuration is active as revision ${number}`, data: { number } };
+  }
   const isFirst =
     known === null && file.id === request.id && runsRevision(file, null) && !hasPeerWithOtherConfig(context);
   return isFirst ? { ok: true, text: 'this configuration is already active', data: { number } } : null;

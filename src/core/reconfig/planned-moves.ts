@@ -20,8 +20,9 @@ export function trackPlannedMoves(
   const packages = (watch.packages ??= {});
   for (const name of clusterState.file!.trial?.packages ?? []) {
     const known = packages[name];
-    if (clusterHalted || overrides[name]?.halted) delete packages[name];
-    else if (isPackageRunningOnOwner(context, clusterState, name)) {
+    if (clusterHalted || overrides[name]?.halted) {
+      delete packages[name];
+    } else if (isPackageRunningOnOwner(context, clusterState, name)) {
       // Add up the time that the package spent moving, but only the part since the cluster last became healthy.
       const since = watch.wellSince;
       const movedMs = since === null ? 0 : (known?.movedMs ?? 0) + now - Math.max(since, known?.movingSince ?? now);
@@ -39,8 +40,9 @@ export function trackPlannedMoves(
  */
 function isPlannedMove(clusterState: ClusterState, name: string, { epoch }: PackageProbationState): boolean {
   const placement = clusterState.placements[name];
-  if (placement === undefined || (placement.state === 'run' && compareVersions(placement.epoch, epoch) === 0))
+  if (placement === undefined || (placement.state === 'run' && compareVersions(placement.epoch, epoch) === 0)) {
     return false;
+  }
   const [reason] = placementReasons(clusterState, name);
   return reason !== undefined && causeTraits(reason.cause).kind !== 'failure';
 }

@@ -58,11 +58,14 @@ export function coordinateConfigChange(context: ReconfigContext): void {
   const { env, state, now, membership: membershipState } = context;
   const { election } = membershipState;
   const applied = membership.storedClusterState(membershipState)?.file;
-  if (election.role !== 'coordinator' || applied === undefined) state.committedAt = state.watch = null;
-  else if (compareRevisions(applied, state.known?.revision) > 0) announceCommitted(context, election, applied);
-  else if (applied.before === undefined) state.watch = null;
-  else if (runsRevision(state.file, applied)) {
-    if (state.watch?.number !== applied.number || state.watch.term !== membershipState.record.term)
+  if (election.role !== 'coordinator' || applied === undefined) {
+    state.committedAt = state.watch = null;
+  } else if (compareRevisions(applied, state.known?.revision) > 0) {
+    announceCommitted(context, election, applied);
+  } else if (applied.before === undefined) {
+    state.watch = null;
+  } else if (runsRevision(state.file, applied)) {
+    if (state.watch?.number !== applied.number || state.watch.term !== membershipState.record.term) {
       state.watch = {
         number: applied.number,
         term: membershipState.record.term,
@@ -71,10 +74,13 @@ export function coordinateConfigChange(context: ReconfigContext): void {
         hasPassed: false,
         back: null,
       };
+    }
     const clusterState = membership.changeableClusterState(env, membershipState, now);
-    if (clusterState !== null && applied.barred !== undefined)
+    if (clusterState !== null && applied.barred !== undefined) {
       releaseAddressHold(context, election, clusterState, state.watch);
-    else if (clusterState !== null) evaluateProbation(context, clusterState, state.watch);
+    } else if (clusterState !== null) {
+      evaluateProbation(context, clusterState, state.watch);
+    }
   }
 }
 
@@ -87,8 +93,9 @@ function announceCommitted(context: ReconfigContext, coordinator: CoordinatorSta
   if (
     coordinator.committed.term !== membershipState.record.term ||
     compareVersions(coordinator.committed, applied.since) < 0
-  )
+  ) {
     return;
+  }
   state.committedAt ??= now;
   const isAwaited = (node: string): boolean =>
     membershipState.peers[node]?.health === 'alive' && !hasStoredVersion(coordinator, node, applied.since);
@@ -176,14 +183,18 @@ function evaluateProbation(context: ReconfigContext, clusterState: ClusterState,
   if (
     watch.wellSince !== null &&
     (trial === undefined || now - watch.wellSince - probationPausedMs(watch, now) >= requiredHealthyMs(env))
-  )
+  ) {
     watch.hasPassed = true;
+  }
   if (!watch.hasPassed) {
-    if (problem !== null && now - watch.since >= configProbationTimeoutMs(env) && !isAnyBusy(context, clusterState))
+    if (problem !== null && now - watch.since >= configProbationTimeoutMs(env) && !isAnyBusy(context, clusterState)) {
       fail(context, watch, problem);
+    }
   } else if (trial?.confirmMs !== undefined) {
     if (now - watch.since >= trial.confirmMs) fail(context, watch, 'the new configuration was not confirmed in time');
-  } else finishChange(context, clusterState, watch);
+  } else {
+    finishChange(context, clusterState, watch);
+  }
 }
 
 function findHealthProblem(

@@ -89,18 +89,23 @@ export function hasOpenRequest({ pendingRequests, checks, isTaking }: ReconfigSt
 export function handleInput(context: ReconfigContext, input: Input): void {
   if (!hasWork(context, input)) return;
   const { env, state, now } = context;
-  if (input.kind === 'file-read') handleConfigRead(context, input);
-  else if (input.kind === 'draft-withdrawn') withdrawDraft(context);
-  else if (input.kind === 'file-taken') handleConfigActivated(context);
-  else if (input.kind === 'operator-asked') {
+  if (input.kind === 'file-read') {
+    handleConfigRead(context, input);
+  } else if (input.kind === 'draft-withdrawn') {
+    withdrawDraft(context);
+  } else if (input.kind === 'file-taken') {
+    handleConfigActivated(context);
+  } else if (input.kind === 'operator-asked') {
     const { id, request } = input;
-    if (request.ask === 'file-plan' || request.ask === 'file-apply' || request.ask === 'file-keep')
+    if (request.ask === 'file-plan' || request.ask === 'file-apply' || request.ask === 'file-keep') {
       beginConfigRequest(context, id, request);
+    }
   }
   let hasChanged = env.mail.length === 0;
   for (const { node, part } of env.mail) hasChanged = handlePart(context, node, part) || hasChanged;
-  if (hasChanged || state.isBusy || isChangeInProgress(state, context.membership) || now >= (state.dueAt ?? Infinity))
+  if (hasChanged || state.isBusy || isChangeInProgress(state, context.membership) || now >= (state.dueAt ?? Infinity)) {
     advance(context);
+  }
 }
 
 function handleConfigActivated(context: ReconfigContext): void {
@@ -111,8 +116,9 @@ function handleConfigActivated(context: ReconfigContext): void {
   // Discard the cached results for configuration texts that were already read, because each result is a comparison with
   // the previous configuration.
   retainEntries(state.texts, (_, { is }) => is !== 'read');
-  for (const byNode of [state.peerReports, state.checks])
+  for (const byNode of [state.peerReports, state.checks]) {
     retainEntries<unknown>(byNode, (node) => otherNodeNames(env).includes(node));
+  }
   logConfigActivated(context);
 }
 

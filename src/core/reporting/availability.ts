@@ -74,12 +74,13 @@ export function assessAvailability(facts: AvailabilityFacts): AvailabilityRecord
   const isNodeAway = node !== null && nodeHealth !== 'online';
   if (isStoppedByOperator(facts)) return record('stopped', 'operator');
   // Nothing fails over in maintenance mode, so the death of the active node is very likely an outage.
-  if (isNodeAway && facts.isInMaintenance)
+  if (isNodeAway && facts.isInMaintenance) {
     return record(
       nodeHealth === 'lost' && mayServe !== 'restarting' ? 'down' : 'unknown',
       'maintenance',
       'maintenance',
     );
+  }
   if (mayServe === 'restarting') return record('unknown', 'maintenance', mayServe);
   if (facts.isServedByOther) return record('unknown', 'address', 'other-software');
   if (isolation === 'not-member') return record('unknown', 'quorum', isolation);
@@ -95,8 +96,9 @@ export function assessAvailability(facts: AvailabilityFacts): AvailabilityRecord
 function doubtDespite(fault: ServiceFault): Doubt | null {
   if (fault.cause === 'network' && fault.addressesUp) return 'other-network';
   if (fault.cause === 'network' && fault.isProbable) return 'probably-cut-off';
-  if (fault.cause === 'route' || (fault.cause === 'address' && (fault.isContested || fault.refused)))
+  if (fault.cause === 'route' || (fault.cause === 'address' && (fault.isContested || fault.refused))) {
     return 'some-clients';
+  }
   if (fault.cause === 'unreachable' && fault.reachability.state === 'partial') return 'some-clients';
   // An answered connection does not prove that the service works, but it disproves that clients cannot reach it.
   return fault.cause === 'check' && fault.isAnswering ? 'clients-answered' : null;
@@ -156,21 +158,25 @@ export type ServiceFault = { node: string } & (
 /** Returns why some or all clients cannot use the package, or null. The probes come last, because they do not name a cause. */
 export function findServiceFault(facts: ServiceFacts): ServiceFault | null {
   const { node, netsDown, addressesUp, local, reachability, hasAlarm } = facts;
-  if (!addressesUp && (netsDown.length > 0 || hasAlarm('net-down-nowhere-to-go')))
+  if (!addressesUp && (netsDown.length > 0 || hasAlarm('net-down-nowhere-to-go'))) {
     return { cause: 'network', node, nets: netsDown };
+  }
   const result = facts.checks?.[node];
   const check = result?.fails ?? facts.priorities?.[node]?.serviceFails;
-  if (check !== undefined || result?.passes === false || hasAlarm('check-failed-nowhere-to-go'))
+  if (check !== undefined || result?.passes === false || hasAlarm('check-failed-nowhere-to-go')) {
     return {
       cause: 'check',
       node,
       check,
       isAnswering: facts.ports?.some((it) => it.state === 'serving' && it.answered > 0 && !isHostPort(it)) === true,
     };
-  if (facts.addressesRefused && !local?.isGateBlocked)
+  }
+  if (facts.addressesRefused && !local?.isGateBlocked) {
     return { cause: 'address', node, isGateBlocked: false, refused: facts.addressesRefused };
-  if (local?.isGateBlocked || local?.cannotAnswer)
+  }
+  if (local?.isGateBlocked || local?.cannotAnswer) {
     return { cause: 'address', node, isGateBlocked: local.isGateBlocked };
+  }
   const broken = findBrokenProgram(local?.programs ?? []);
   if (broken) return { cause: 'program', node, program: broken.name };
   if (facts.provider === 'waiting') return { cause: 'provider', node };

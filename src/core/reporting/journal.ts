@@ -109,8 +109,9 @@ const SUBJECT_FIELDS = new Set(['package', 'node', 'net', 'nic', 'address', 'pro
 export function buildAlarm(what: string, since: Ms, facts: object, words: AlarmWords): Alarm {
   const about: Record<string, unknown> = {};
   const details: Record<string, unknown> = {};
-  for (const [name, value] of Object.entries(facts))
+  for (const [name, value] of Object.entries(facts)) {
     if (value !== undefined) (SUBJECT_FIELDS.has(name) ? about : details)[name] = value;
+  }
   return { since, what, ...words, about, details };
 }
 

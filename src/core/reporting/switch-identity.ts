@@ -16,8 +16,9 @@ export function isSameSwitch(a: SwitchPort, b: SwitchPort): boolean {
   // One port has one chassis ID.
   if (a.switch !== b.switch || a.port === b.port || FACTORY_NAME.test(a.switch)) return false;
   if (!MAC.test(a.chassisId) || !MAC.test(b.chassisId)) return false;
-  if (a.managementAddress !== undefined && b.managementAddress !== undefined)
+  if (a.managementAddress !== undefined && b.managementAddress !== undefined) {
     return a.managementAddress === b.managementAddress;
+  }
   // Only an administrator gives a switch a domain.
   if (DOMAIN_NAME.test(a.switch)) return true;
   const macNumber = ({ chassisId }: SwitchPort): number => parseInt(chassisId.replaceAll(':', ''), 16);

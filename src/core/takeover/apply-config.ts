@@ -63,8 +63,9 @@ export function applyConfig(context: ApplyContext, before: Cluster): void {
   forgetRelays(context);
   migrateJobs(context, before);
   migrateFloating(context, before);
-  for (const byNic of [state.seenAt, state.locks, state.unfit])
+  for (const byNic of [state.seenAt, state.locks, state.unfit]) {
     retainEntries<unknown>(byNic, (nic) => places.includes(nic));
+  }
   // Discard the observations of interfaces that are no longer configured, because they will not be updated.
   for (const byNic of [env.host, env.moving]) retainEntries<unknown>(byNic, (nic) => places.includes(nic));
   // Apply the sysctl settings again, because a NIC's role may have changed.
@@ -89,10 +90,11 @@ function migrateNets(context: ApplyContext, former: readonly NodeNet[]): void {
   for (const own of env.self.nets) {
     const known = state.nets[own.net];
     const was = former.find(({ net }) => net === own.net);
-    if (known !== undefined && was?.primary === own.primary) nets[own.net] = migrateNet(known, own);
-    else if (known !== undefined && was !== undefined && isStranded(env, known))
+    if (known !== undefined && was?.primary === own.primary) {
+      nets[own.net] = migrateNet(known, own);
+    } else if (known !== undefined && was !== undefined && isStranded(env, known)) {
       nets[own.net] = migrateNet(withNewPrimary(context, known, was.primary, own.primary), own);
-    else {
+    } else {
       nets[own.net] = initialNetState(own.net, own.primary, now);
       newNets.push(own.net);
     }
@@ -193,8 +195,9 @@ function migrateFloating(context: ApplyContext, before: Cluster): void {
   floating.verification.unconfirmed = { ...floating.verification.unconfirmed };
   retainEntries(floating.verification.unconfirmed, isOwned);
   delete floating.verification.askAt;
-  for (const byNet of [floating.refresh, floating.conflictProbes ?? {}])
+  for (const byNet of [floating.refresh, floating.conflictProbes ?? {}]) {
     retainEntries(byNet, (net) => net in state.nets);
+  }
   retainEntries(floating.macvlans, (name) => places.includes(name));
   const follows = (net: string): boolean => env.cluster.nets.some(({ name, mac }) => name === net && mac === 'follow');
   for (const [name, test] of Object.entries(floating.macTests.own)) {

@@ -36,8 +36,9 @@ export interface AddressProbeResult {
  * the caller.
  */
 export function encodeProbeRequest({ token, macs, addresses }: AddressProbeRequest): Uint8Array {
-  if (addresses.length > PROBE_ADDRESSES_MAX)
+  if (addresses.length > PROBE_ADDRESSES_MAX) {
     throw new RangeError(`${addresses.length} addresses are too many for one verification request`);
+  }
   const bytes = new Uint8Array(PART_MAX_BYTES);
   let at = putMacs(bytes, putNumber(bytes, 0, token, 4), macs);
   bytes[at++] = addresses.length;

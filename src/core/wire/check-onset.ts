@@ -44,12 +44,13 @@ export function encodeCheckOnsets(onsets: readonly CheckOnset[]): HeartbeatPart[
 export function decodeCheckOnsets(bytes: Uint8Array): CheckOnset[] | null {
   if (bytes.length % ENTRY_LENGTH !== 0) return null;
   const onsets: CheckOnset[] = [];
-  for (let at = 0; at < bytes.length; at += ENTRY_LENGTH)
+  for (let at = 0; at < bytes.length; at += ENTRY_LENGTH) {
     onsets.push({
       package: numberAt(bytes, at, 2),
       check: numberAt(bytes, at + 2, 1),
       passes: bytes[at + 3] === 1,
       agoMs: numberAt(bytes, at + 4, 4),
     });
+  }
   return onsets;
 }

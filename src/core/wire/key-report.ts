@@ -40,8 +40,9 @@ export function encodeKeyReport({ known, settled }: Pick<KeyReport, 'known' | 's
 /** Decodes the key report of a heartbeat. Without that part, the sender has only the key that authenticated the message. */
 export function decodeKeyReport(parts: readonly HeartbeatPart[], sealedWith: KeyId): KeyReport {
   const bytes = parts.find(({ kind }) => kind === KEY_REPORT_PART_KIND)?.bytes;
-  if (bytes === undefined || (bytes.length - 1) % KEY_ID_LENGTH !== 0)
+  if (bytes === undefined || (bytes.length - 1) % KEY_ID_LENGTH !== 0) {
     return { sealedWith, known: [sealedWith], settled: false };
+  }
   const known: KeyId[] = [];
   for (let at = 1; at < bytes.length; at += KEY_ID_LENGTH) known.push(hexAt(bytes, at, KEY_ID_LENGTH));
   return { sealedWith, known, settled: (bytes[0]! & FLAG_SETTLED) !== 0 };

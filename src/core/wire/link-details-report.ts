@@ -43,10 +43,11 @@ export function decodeLinkDetailsReport(bytes: Uint8Array): { nic: string; detai
   const report = decodeJsonPart(bytes);
   if (!isRecord(report) || typeof report['nic'] !== 'string') return null;
   const details: SharedLinkDetails = readDetails(report);
-  if (isRecord(report['ports']))
+  if (isRecord(report['ports'])) {
     details.ports = Object.fromEntries(
       Object.entries(report['ports']).map(([name, port]) => [sanitizeUntrustedText(name), readDetails(port)]),
     );
+  }
   if (report['isActive'] === true) details.isActive = true;
   const bond = readBond(report['bond']);
   if (bond) details.bond = bond;

@@ -123,8 +123,9 @@ export function decodeConnectivityReport(bytes: Uint8Array): ConnectivityReport 
     const end = at + ROW_LENGTH + ENTRY_LENGTH * bytes[at + 5]!;
     if (end > bytes.length) return null;
     const heard: ConnectivityReportRow['heard'] = [];
-    for (at += ROW_LENGTH; at < end; at += ENTRY_LENGTH)
+    for (at += ROW_LENGTH; at < end; at += ENTRY_LENGTH) {
       heard.push({ member: numberAt(bytes, at, 2), agoMs: numberAt(bytes, at + 2, 2) });
+    }
     rows.push({ member, target, lossPermille, heard });
   }
   return at === bytes.length ? { net: numberAt(bytes, 0, 2), rows } : null;

@@ -22,8 +22,9 @@ const HEADER_LENGTH = 5;
  * the caller.
  */
 export function encodeMacTest({ token, macs }: MacTestMessage): Uint8Array {
-  if (macs.length > MAX_MACS_PER_TEST_MESSAGE)
+  if (macs.length > MAX_MACS_PER_TEST_MESSAGE) {
     throw new RangeError(`${macs.length} MAC addresses are too many for one test`);
+  }
   const bytes = new Uint8Array(HEADER_LENGTH + macs.length * MAC_LENGTH);
   bytes[putNumber(bytes, 0, token, 4)] = macs.length;
   macs.forEach((mac, i) => writeMac(bytes, HEADER_LENGTH + i * MAC_LENGTH, mac));
@@ -33,8 +34,9 @@ export function encodeMacTest({ token, macs }: MacTestMessage): Uint8Array {
 /** Decodes a MAC test message. Returns null if it is malformed. */
 export function decodeMacTest(bytes: Uint8Array): MacTestMessage | null {
   const count = bytes[HEADER_LENGTH - 1];
-  if (count === undefined || count > MAX_MACS_PER_TEST_MESSAGE || bytes.length !== HEADER_LENGTH + count * MAC_LENGTH)
+  if (count === undefined || count > MAX_MACS_PER_TEST_MESSAGE || bytes.length !== HEADER_LENGTH + count * MAC_LENGTH) {
     return null;
+  }
   const macs = Array.from({ length: count }, (_, i) => readMac(bytes, HEADER_LENGTH + i * MAC_LENGTH));
   return { token: numberAt(bytes, 0, 4), macs };
 }

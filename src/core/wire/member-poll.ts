@@ -91,8 +91,9 @@ export function decodeMemberPoll(
     proven: fromBits(reader.number(2)),
     heard: [],
   };
-  for (let left = reader.number(1); left > 0 && !reader.broken; left--)
+  for (let left = reader.number(1); left > 0 && !reader.broken; left--) {
     poll.heard.push({ node: reader.text(), nic: reader.text(), members: fromBits(reader.number(2)) });
+  }
   if (reader.broken || !poll.members.includes(poll.member)) return 'poll-malformed';
   const flags = reader.at < opened.end ? reader.number(1) : 0;
   return { ...poll, isServing: (flags & FLAG_SERVING) !== 0, isClean: (flags & FLAG_CLEAN) !== 0 };

@@ -213,8 +213,9 @@ class Writer {
   flags(names: readonly string[], chosen: readonly string[]): this {
     for (let first = 0; first < names.length; first += 8) {
       let bits = 0;
-      for (let i = first; i < Math.min(names.length, first + 8); i++)
+      for (let i = first; i < Math.min(names.length, first + 8); i++) {
         if (isListed(chosen, names[i]!)) bits |= 0x80 >> (i - first);
+      }
       this.number(bits, 1);
     }
     return this;

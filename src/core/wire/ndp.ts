@@ -195,8 +195,9 @@ export function encodeNdp(ndp: NdpMessage): Uint8Array {
   message.set(ipBytes(ndp.target), 8);
   let at = MESSAGE_LENGTH;
   if (ndp.type === 'neighbour-solicitation') {
-    if (ndp.sourceLinkLayer !== undefined)
+    if (ndp.sourceLinkLayer !== undefined) {
       at = writeLinkLayer(message, at, OPTION_SOURCE_LINK_LAYER, ndp.sourceLinkLayer);
+    }
     if (ndp.nonce !== undefined) writeNonce(message, at, ndp.nonce);
   } else {
     message[4] = (ndp.router ? ROUTER : 0) | (ndp.solicited ? SOLICITED : 0) | (ndp.override ? OVERRIDE : 0);

@@ -78,12 +78,14 @@ export function hexAt(bytes: Uint8Array, at: number, length: number): string {
 /** Returns whether `hexAt` would return `digits`, without building a string. */
 export function isHexAt(bytes: Uint8Array, at: number, digits: string, length: number): boolean {
   if (digits.length !== 2 * length) return false;
-  for (let i = 0; i < length; i++)
+  for (let i = 0; i < length; i++) {
     if (
       bytes[at + i] !==
       ((hexDigitValue(digits.charCodeAt(2 * i)) << 4) | hexDigitValue(digits.charCodeAt(2 * i + 1)))
-    )
+    ) {
       return false;
+    }
+  }
   return true;
 }
 

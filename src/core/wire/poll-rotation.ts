@@ -44,13 +44,15 @@ export function selectSessionsForFrame(
   const lengths: Record<string, number> = {};
   for (const { node } of sessions) lengths[node] = (lengths[node] ?? 0) + SESSION_LENGTH + node.length;
   let fixed = COUNTS_LENGTH + (own === undefined ? 0 : ROW_LENGTH + own.nic.length);
-  for (const { node, nic } of own?.heard ?? [])
+  for (const { node, nic } of own?.heard ?? []) {
     if (node === self) fixed += ENTRY_LENGTH + nic.length;
     else if (lengths[node] !== undefined) lengths[node] += ENTRY_LENGTH + nic.length;
+  }
   const nodes = Object.keys(lengths);
   const whole = Object.values(lengths).reduce((sum, length) => sum + length, fixed);
-  if (whole <= room && sessions.length <= SESSIONS_MAX)
+  if (whole <= room && sessions.length <= SESSIONS_MAX) {
     return sessions.map((_, i) => sessions[(i + sequence) % sessions.length]!);
+  }
   const most = Math.max(1, Math.floor((room - fixed) / Math.max(...Object.values(lengths))));
   const first = ((sequence % nodes.length) * most) % nodes.length;
   const chosen = new Set(

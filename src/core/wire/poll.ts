@@ -216,8 +216,9 @@ export function authenticateFrame(
   if (word(12) !== etherTypeOf(version)) return 'poll-type';
   if (bytes[14] !== version) return 'poll-version';
   const end = ETHERNET_HEADER_LENGTH + word(18) - POLL_HMAC_LENGTH;
-  if (end + POLL_HMAC_LENGTH > Math.min(bytes.length, POLL_LENGTH_MAX) || end + POLL_HMAC_LENGTH < LENGTH_MIN)
+  if (end + POLL_HMAC_LENGTH > Math.min(bytes.length, POLL_LENGTH_MAX) || end + POLL_HMAC_LENGTH < LENGTH_MIN) {
     return 'poll-length';
+  }
   if (((word(20) << 16) | word(22)) >>> 0 !== tag) return 'poll-cluster';
   if (bytes.length > POLL_LENGTH_MAX && !isAllZero(bytes, end + POLL_HMAC_LENGTH)) return 'poll-malformed';
   const named = keys.filter((key) => keyHintByte(key) === bytes[17]);
@@ -265,17 +266,19 @@ function readPoll(reader: FieldReader, end: number, key: KeyId): PollFrame | Pol
     sessions: [],
     rows: [],
   };
-  if ((flags & (FLAG_NEWCOMER | FLAG_SERVING | FLAG_RECEIVES_NOTHING | FLAG_CUT_OFF)) !== 0)
+  if ((flags & (FLAG_NEWCOMER | FLAG_SERVING | FLAG_RECEIVES_NOTHING | FLAG_CUT_OFF)) !== 0) {
     poll.presence = {
       isNewcomer: (flags & FLAG_NEWCOMER) !== 0,
       isServing: (flags & FLAG_SERVING) !== 0,
       ...((flags & FLAG_RECEIVES_NOTHING) !== 0 && { receivesNothing: true }),
       ...((flags & FLAG_CUT_OFF) !== 0 && { isCutOff: true }),
     };
+  }
   for (let left = reader.number(1); left > 0 && !reader.broken; left--) poll.keys.known.push(reader.keyId());
   if (poll.keys.known.length === 0) poll.keys.known.push(key);
-  for (let left = reader.number(1); left > 0 && !reader.broken; left--)
+  for (let left = reader.number(1); left > 0 && !reader.broken; left--) {
     poll.sessions.push({ node: reader.text(), incarnation: reader.incarnation(), heard: reader.number(6) });
+  }
   for (let left = reader.number(1); left > 0 && !reader.broken; left--) poll.rows.push(readRow(reader, poll));
   return reader.broken || reader.at !== end ? 'poll-malformed' : poll;
 }

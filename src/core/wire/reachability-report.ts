@@ -43,12 +43,13 @@ export function encodeReachabilityReport(entries: readonly ReachabilityReportEnt
 export function decodeReachabilityReport(bytes: Uint8Array): ReachabilityReportEntry[] | null {
   if (bytes.length % ENTRY_LENGTH !== 0) return null;
   const entries: ReachabilityReportEntry[] = [];
-  for (let at = 0; at < bytes.length; at += ENTRY_LENGTH)
+  for (let at = 0; at < bytes.length; at += ENTRY_LENGTH) {
     entries.push({
       probe: numberAt(bytes, at, 3),
       tag: numberAt(bytes, at + 3, 2),
       result: RESULTS[numberAt(bytes, at + 5, 1)] ?? 'inconclusive',
       lagMs: numberAt(bytes, at + 6, 2) * LAG_UNIT_MS,
     });
+  }
   return entries;
 }

@@ -92,8 +92,9 @@ export class SerialReader {
   read(bytes: Uint8Array): Uint8Array[] {
     const payloads: Uint8Array[] = [];
     for (const byte of bytes) {
-      if (byte !== 0) this.#add(byte);
-      else {
+      if (byte !== 0) {
+        this.#add(byte);
+      } else {
         const payload = this.#end();
         if (payload !== null) payloads.push(payload);
       }
@@ -113,8 +114,13 @@ export class SerialReader {
     this.#tooLong = false;
     if (isEmpty) return null;
     const length = (checked?.length ?? 0) - CRC_LENGTH;
-    if (checked !== null && length > 0 && crc32(checked.subarray(0, length)) === numberAt(checked, length, CRC_LENGTH))
+    if (
+      checked !== null &&
+      length > 0 &&
+      crc32(checked.subarray(0, length)) === numberAt(checked, length, CRC_LENGTH)
+    ) {
       return checked.subarray(0, length);
+    }
     this.damaged++;
     return null;
   }

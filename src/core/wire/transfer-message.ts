@@ -81,8 +81,9 @@ export function encodeTransferMessage(message: ConfigTransferMessage): Heartbeat
 function shorten(message: ConfigTransferMessage): ConfigTransferMessage {
   const halved = (text: string): string => `${text.slice(0, text.length / 2)} ...`;
   if (message.says === 'refusal') return { ...message, text: halved(message.text) };
-  if (message.says !== 'verdict')
+  if (message.says !== 'verdict') {
     throw new RangeError(`a configuration message of type "${message.says}" is too long to send`);
+  }
   const { problems, warnings } = message;
   if (warnings.length > 0) return { ...message, warnings: warnings.slice(0, -1) };
   return { ...message, problems: problems.length > 1 ? problems.slice(0, -1) : problems.map(halved) };

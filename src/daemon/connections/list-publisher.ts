@@ -98,8 +98,9 @@ export class ListPublisher {
     if (now >= this.#repeatAt) {
       this.#repeatAt = now + REPEAT_INTERVAL_MS;
       for (const list of lists) list.repeat();
-      if (hasIpvsService(addresses()))
+      if (hasIpvsService(addresses())) {
         for (const pkg of this.#lists.keys()) if (hasIpvsService(pkg.addresses)) this.#options.foundIpvs(pkg.name);
+      }
     }
     const pages = lists.flatMap((list) => list.takeDuePages());
     this.#transport.send(pages);

@@ -54,8 +54,9 @@ export class ListTransport {
     for (let pages = 0; pages < DATAGRAMS_AT_ONCE && datagrams.length < DATAGRAMS_AT_ONCE && !this.isIdle; pages++) {
       const page = this.#queue.shift()!();
       const nodes = findPackage(this.#node.cluster, page.package)?.nodes ?? [];
-      for (const recipient of recipients)
+      for (const recipient of recipients) {
         if (nodes.includes(recipient.node)) datagrams.push(this.#channel.seal(page, recipient));
+      }
     }
     this.#options.send(datagrams);
     this.#timer = this.isIdle ? undefined : setTimeout(() => this.#sendSome(), SEND_INTERVAL_MS);

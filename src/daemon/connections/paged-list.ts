@@ -54,7 +54,7 @@ export class PagedList {
 
   /** Ends a listing, and removes the connections that it did not contain. */
   endListing(): void {
-    if (this.#listed < this.#entries.size)
+    if (this.#listed < this.#entries.size) {
       this.#entries.forEach(({ page, listing }, key) => {
         if (listing === this.#listing) return;
         this.#entries.delete(key);
@@ -62,6 +62,7 @@ export class PagedList {
         page.bytes -= entryBytes(key);
         page.sendsLeft = SENDS_PER_CHANGE;
       });
+    }
     this.#listing++;
     this.#listed = 0;
     this.#firstWithRoom = 0;

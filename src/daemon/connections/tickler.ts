@@ -111,17 +111,20 @@ export class Tickler {
   #schedule(): void {
     clearTimeout(this.#timer);
     const dueAt = Math.max(this.#restUntil, Math.min(...this.#rounds.map(([first]) => first?.dueAt ?? Infinity)));
-    if (dueAt < Infinity)
+    if (dueAt < Infinity) {
       this.#timer = setTimeout(() => void this.#run(), Math.max(0, dueAt - this.#options.now())).unref();
+    }
   }
 
   async #run(): Promise<void> {
     const now = this.#options.now();
     this.#restUntil = Infinity;
     let work = 0;
-    for (const [round, queue] of this.#rounds.entries())
-      while (work < CONNECTIONS_AT_ONCE && queue.length > 0 && queue[0]!.dueAt <= now)
+    for (const [round, queue] of this.#rounds.entries()) {
+      while (work < CONNECTIONS_AT_ONCE && queue.length > 0 && queue[0]!.dueAt <= now) {
         work += 1 + (await this.#runSlice(now, round, queue.shift()!));
+      }
+    }
     this.#restUntil = this.#options.now() + SLICE_PAUSE_MS;
     this.#schedule();
   }

@@ -33,11 +33,12 @@ export function createConfigRequestHandler(
   }
   return async (pass, request, by) => {
     const given = Buffer.from(pass);
-    if (given.length !== token.length || !timingSafeEqual(given, token))
+    if (given.length !== token.length || !timingSafeEqual(given, token)) {
       throw new Refused(
         problem ?? 'only root may plan or apply a configuration',
         problem ? 'failed' : 'permission-denied',
       );
+    }
     switch (request.does) {
       case 'plan':
         return send({

@@ -67,8 +67,9 @@ export class ControlConnection {
   /** Starts a subscription that lasts as long as the connection. `start` returns the function that ends it. */
   subscribe(start: () => () => void): void {
     const { subscriptions: limit } = this.#quota.limits;
-    if (this.#quota.subscriptions >= limit)
+    if (this.#quota.subscriptions >= limit) {
       throw new Refused(`this user has reached the limit of ${limit} subscriptions to events and moves`, 'busy');
+    }
     if (this.socket.destroyed) return;
     this.#subscriptions.push(start());
     this.#quota.subscriptions++;

@@ -92,8 +92,9 @@ export function parseControlLine(line: string): ControlRequest | { id: number; e
   }
   const { id, request: order } = isObject(parsed) ? parsed : ({} as Record<string, unknown>);
   // The text of a health report is shortened instead of refused, because a program fails if its report is missing.
-  if (isObject(order) && order['ask'] === 'agent-report' && typeof order['text'] === 'string')
+  if (isObject(order) && order['ask'] === 'agent-report' && typeof order['text'] === 'string') {
     order['text'] = order['text'].slice(0, TEXT_FIELD_MAX);
+  }
   const request = parseControlRequest(parsed);
   return typeof request === 'string' ? { id: typeof id === 'number' ? id : 0, error: request } : request;
 }
@@ -148,8 +149,9 @@ export function parseControlRequest(line: unknown): ControlRequest | string {
 
 function validateRequest(given: Record<string, unknown>, known: Readonly<Record<string, Shape>>): string | null {
   const { ask, ...fields } = given;
-  if (typeof ask !== 'string' || !Object.hasOwn(known, ask))
+  if (typeof ask !== 'string' || !Object.hasOwn(known, ask)) {
     return `ask must be one of ${Object.keys(known).join(', ')}`;
+  }
   return validateFields(ask, fields, known[ask]!);
 }
 
@@ -160,8 +162,9 @@ function validateFields(whose: string, fields: Record<string, unknown>, shape: S
     left.delete(name);
     if (fields[name] === undefined && written !== name) continue;
     if (!VALIDATORS[kind].fits(fields[name])) return `${name} must be ${VALIDATORS[kind].what}`;
-    if (kind === 'text' && (fields[name] as string).length > TEXT_FIELD_MAX)
+    if (kind === 'text' && (fields[name] as string).length > TEXT_FIELD_MAX) {
       return `${name} is longer than the limit of ${TEXT_FIELD_MAX} characters`;
+    }
   }
   return left.size === 0 ? null : `${whose} does not accept these fields: ${[...left].join(', ').slice(0, 200)}`;
 }

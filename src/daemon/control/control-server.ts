@@ -134,20 +134,22 @@ export class ControlServer {
 
   /** Returns the user's quota, or throws the reason why the user may not open a connection. */
   #admit(uid: number, role: Role | undefined): UserQuota {
-    if (role === undefined)
+    if (role === undefined) {
       throw new Refused(
         `permission denied on batond's control socket ${this.#path}\n${accessAdvice(GROUP_ROLES)}`,
         'permission-denied',
       );
+    }
     const quota = this.#quotas.get(`${role} ${uid}`) ?? new UserQuota(role);
     this.#quotas.set(`${role} ${uid}`, quota);
     const limit = Math.min(quota.limits.connections, this.#affordableConnections);
     const ofRole = [...this.#quotas.values()].reduce((sum, one) => sum + (one.role === role ? one.connections : 0), 0);
-    if (quota.connections >= limit || ofRole >= 2 * limit)
+    if (quota.connections >= limit || ofRole >= 2 * limit) {
       throw new Refused(
         `too many connections to batond: the limit is ${limit} for this user and ${2 * limit} for the ${role} role\nTo see which programs are connected, run: ss -xp`,
         'busy',
       );
+    }
     return quota;
   }
 
@@ -185,8 +187,9 @@ export class ControlServer {
 
   async #sendOrder(request: AuthoredRequest, client: ControlConnection): Promise<OperatorAnswer> {
     if (client.isRoot || !isClusterRequest(request)) return this.#handler.ask(request);
-    if (this.#operatorOrders >= OPERATOR_ORDERS_MAX)
+    if (this.#operatorOrders >= OPERATOR_ORDERS_MAX) {
       return { ok: false, code: 'busy', text: 'too many requests are waiting for an answer. Try again in a moment' };
+    }
     this.#operatorOrders++;
     return this.#handler.ask(request).finally(() => this.#operatorOrders--);
   }

@@ -14,8 +14,9 @@ export function verifyOperatorNote(
   journal: readonly JournalLine[],
 ): CompanionEvent {
   const { event, cause, package: name, from, to } = note;
-  if (event !== 'drill' || name === undefined)
+  if (event !== 'drill' || name === undefined) {
     throw new Refused('permission denied: only root may add this entry to the event log', 'permission-denied');
+  }
   // Other evidence is dropped. In particular, `due` would make the schedule skip its next drill.
   const { text, by, pid, withinMs, legs } = note.evidence ?? {};
   const entry = (verdict: string, evidence: object): CompanionEvent => ({
@@ -25,22 +26,25 @@ export function verifyOperatorNote(
     evidence: { by, user, withinMs, ...evidence },
   });
   const quoted = `${typeof text === 'string' ? text : cause} (reported by ${user})`;
-  if (cause === 'announced' && from !== undefined && to !== undefined && from !== to)
+  if (cause === 'announced' && from !== undefined && to !== undefined && from !== to) {
     return { ...entry(cause, { text: quoted, pid }), from, to };
+  }
   if (cause === 'skipped') return entry(cause, { text: quoted, legs: [] });
 
   const lines = journal.filter((line) => line.package === name);
   const start = lines.findLastIndex((line) => line.event === 'drill');
-  if (lines[start]?.cause !== 'announced')
+  if (lines[start]?.cause !== 'announced') {
     throw new Refused(`the result was not recorded, because no drill of ${name} is in progress`, 'wrong-state');
+  }
   if (cause === 'failed') return entry(cause, { text: quoted, legs });
 
   const measured = measureRoundTrip(lines[start], lines.slice(start + 1), user);
-  if (cause !== 'passed' || measured === null || typeof withinMs !== 'number' || !(withinMs > 0))
+  if (cause !== 'passed' || measured === null || typeof withinMs !== 'number' || !(withinMs > 0)) {
     throw new Refused(
       `the result was not recorded, because batond did not see this drill move ${name} and move it back`,
       'wrong-state',
     );
+  }
   const verdict = measured.every(({ outageMs }) => outageMs <= withinMs) ? 'passed' : 'failed';
   const times = measured.map((leg) => `${Math.round(leg.outageMs)} ms moving to ${leg.to}`).join(' and ');
   const summary = `downtime was ${times} (limit: ${formatConfigDuration(withinMs)}); ${name} is running on ${measured[1]!.to}`;

@@ -77,8 +77,9 @@ export class HookObserver {
     const isKept = membership.record.document?.orders.kept !== undefined;
     for (const [name, watched] of this.#watched) {
       if (jobs[name]!.servedByOther === 'here') continue;
-      if (!isKept || !(isJobServing(jobs[name]!) || takeover.floating.adopting.includes(name)))
+      if (!isKept || !(isJobServing(jobs[name]!) || takeover.floating.adopting.includes(name))) {
         this.#enter(watched, { state: 'stop', cause: 'stop' });
+      }
     }
   }
 
@@ -129,8 +130,9 @@ export class HookObserver {
     const next = currentHookState(this.#node, pkg, watched.state === 'active', isGraceOver);
     if (next === null || (next.state === watched.state && watched.isReported)) return;
     // As in VRRP, a node becomes active only from standby, so that a script can prepare there what it then promotes.
-    if (next.state === 'active' && (watched.state === 'fault' || watched.state === 'stop'))
+    if (next.state === 'active' && (watched.state === 'fault' || watched.state === 'stop')) {
       this.#enter(watched, { state: 'standby', cause: 'not-serving' });
+    }
     this.#enter(watched, next);
   }
 

@@ -41,10 +41,11 @@ export class HookRecords {
     const removals: HookTransition[] = [];
     for (const name of orUndefined(() => readdirSync(this.#folder)) ?? []) {
       const record = this.#read(name);
-      if (record && packages.get(name)) states.set(name, record.state);
-      else if (record?.removal && !packages.has(name))
+      if (record && packages.get(name)) {
+        states.set(name, record.state);
+      } else if (record?.removal && !packages.has(name)) {
         removals.push({ ...record.removal, package: name, state: 'stop', cause: 'removed' });
-      else {
+      } else {
         this.delete(name);
         continue;
       }

@@ -55,8 +55,9 @@ export class HookRunner {
       const queue: Queue = { waiting: [transition], current: null, emptied: Promise.resolve() };
       this.#queues.set(transition.package, queue);
       queue.emptied = this.#work(transition.package, queue);
-    } else if (known.waiting.push(transition) > WAITING_MAX)
+    } else if (known.waiting.push(transition) > WAITING_MAX) {
       this.#logSkipped(known.waiting.shift()!, `more than ${WAITING_MAX} state changes were waiting for a slow hook`);
+    }
   }
 
   /** Waits until no hook runs or waits, but at most for `withinMs`. */

@@ -36,8 +36,9 @@ export function currentHookState(
   const job = jobs[pkg.name];
   // A node that stops goes straight to `stop`, although it first hands its packages over.
   if (job === undefined || !takeover.ready || takeover.stopping !== null) return null;
-  if (job.state === 'running')
+  if (job.state === 'running') {
     return isCutOff(node, pkg) ? { state: 'fault', cause: 'net-down' } : { state: 'active', cause: 'serving' };
+  }
   const fault = findFault(node, pkg);
   if (!wasActive) {
     if (fault !== null) return fault;

@@ -21,8 +21,9 @@ export class Period {
   /** Returns one point for each path, which ends at `at`, and begins a new period. */
   take(at: number): PathPoint[] {
     const merged: PathPoint[] = [];
-    for (const [from, receivers] of this.#paths)
+    for (const [from, receivers] of this.#paths) {
       for (const [to, points] of receivers) merged.push({ from, to, point: mergePoints(points, at) });
+    }
     this.#paths.clear();
     return merged;
   }

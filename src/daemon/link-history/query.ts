@@ -44,8 +44,9 @@ export async function queryHistory(
     period.add(record.points);
     const steps = Math.floor(ANSWER_POINTS_MAX / Math.max(paths.size, record.points.length, 1));
     const leastStepMs = spanMs / Math.max(LINK_HISTORY_STEPS, steps);
-    if (stepMs !== undefined && stepMs < leastStepMs)
+    if (stepMs !== undefined && stepMs < leastStepMs) {
       return queryHistory(sources, { ...query, stepMs: leastStepMs }, now, pause);
+    }
   }
   addPoints(paths, period.take(end));
   const sorted = [...paths].sort(([a], [b]) => (a < b ? -1 : 1)).map(([, path]) => path);
@@ -68,11 +69,12 @@ async function* linesAtResolution(
   );
   const ends = sources.map(() => now);
   for (let i = chosen + 1; i < sources.length; i++) ends[i] = Math.min(ends[i - 1]!, await sources[i - 1]!.start());
-  for (let i = sources.length - 1; i >= 0; i--)
+  for (let i = sources.length - 1; i >= 0; i--) {
     for await (const line of sources[i]!.lines(after, ends[i]!)) {
       after = Math.max(after, timeOfRecord(line));
       yield line;
     }
+  }
 }
 
 function addPoints(paths: Map<string, LinkHistory['paths'][number]>, added: readonly PathPoint[]): void {

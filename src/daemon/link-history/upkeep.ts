@@ -45,8 +45,9 @@ async function fill(tier: Tier, finer: Tier, now: number, pause: Pause): Promise
     await pause();
     const record = decodeRecord(line);
     if (record === null) continue;
-    if (at !== null && periodEnd(record.at, periodMs) !== periodEnd(at, periodMs))
+    if (at !== null && periodEnd(record.at, periodMs) !== periodEnd(at, periodMs)) {
       lines.push(encodeRecord({ at, points: period.take(at) }));
+    }
     period.add(record.points);
     at = record.at;
   }

@@ -84,8 +84,9 @@ export class FlightRecorder {
   add(lines: string): void {
     const before = this.#bytes;
     this.#bytes += lines.length;
-    if ((this.#file?.writableLength ?? 0) > WAITING_BYTES_MAX)
+    if ((this.#file?.writableLength ?? 0) > WAITING_BYTES_MAX) {
       this.#giveUp(new Error('the disk is not accepting writes fast enough'));
+    }
     this.#file?.write(lines);
     if (before < FILE_BYTES_MAX && this.#bytes >= FILE_BYTES_MAX) this.#onFull();
   }

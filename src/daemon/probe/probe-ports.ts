@@ -35,9 +35,11 @@ export class ProbePorts {
   observeStep(now: Ms): void {
     if (this.#cluster !== this.#node.cluster) this.#applyConfig(this.#node.cluster);
     for (const pkg of this.#packages) {
-      if (!this.#isAnswering(now, pkg)) this.#close(pkg.port);
-      else if (!this.#listeners.has(pkg.port))
+      if (!this.#isAnswering(now, pkg)) {
+        this.#close(pkg.port);
+      } else if (!this.#listeners.has(pkg.port)) {
         this.#listeners.set(pkg.port, new ProbeListener(pkg.port, () => this.#reportProblem()));
+      }
     }
   }
 

@@ -40,6 +40,7 @@ export async function readAcceptedConfig(stateDir: string): Promise<AcceptedConf
 export async function writeAcceptedConfig(stateDir: string, accepted: AcceptedConfig): Promise<void> {
   const known = await readAcceptedConfig(stateDir);
   const hasSameFlags = !known?.isUntested === !accepted.isUntested && !known?.isFileChosen === !accepted.isFileChosen;
-  if (known?.text !== accepted.text || known.key !== accepted.key || !hasSameFlags)
+  if (known?.text !== accepted.text || known.key !== accepted.key || !hasSameFlags) {
     await replaceFile(join(stateDir, FILE), JSON.stringify({ format: STORED_FORMAT, ...accepted }));
+  }
 }

@@ -20,9 +20,11 @@ export function watchFilePermissions(
   const watch = async (): Promise<void> => {
     while (!isStopped) {
       const texts = new Set<string>();
-      for (const cluster of clusters())
-        for (const finding of (await checkFilePermissions(path, cluster, node)).findings)
+      for (const cluster of clusters()) {
+        for (const finding of (await checkFilePermissions(path, cluster, node)).findings) {
           texts.add(describeUnsafeFile(finding));
+        }
+      }
       if (!isStopped) report([...texts].slice(0, FINDINGS_SHOWN_MAX).join('; ') || null);
       await sleep(CHECK_INTERVAL_MS, null, { ref: false });
     }

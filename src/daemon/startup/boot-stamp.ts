@@ -55,8 +55,9 @@ export function stampRunDirectory(runDir: string, now: BootStamp = { ...readBoot
   if (now.boot === undefined || (before?.boot === now.boot && before.network === now.network)) return [];
   try {
     // The stamp goes last, so that the next daemon repeats an interrupted removal.
-    for (const name of [...outdatedRecords(before, now), FILE])
+    for (const name of [...outdatedRecords(before, now), FILE]) {
       rmSync(join(runDir, name), { recursive: true, force: true });
+    }
   } catch (error) {
     throw unusableDirectoryError('run', runDir, '--run-dir', error);
   }

@@ -120,11 +120,12 @@ function prepareDirectory(what: 'run' | 'state', path: string, flag: string): vo
       1,
     );
   }
-  if ((mode & 0o002) !== 0)
+  if ((mode & 0o002) !== 0) {
     throw new StartupError(
       `the ${what} directory ${path} is writable by all users; run: chmod 0755 ${shellWord(path)}`,
       1,
     );
+  }
 }
 
 /**
@@ -166,12 +167,13 @@ function checkNics(cluster: Cluster, self: ClusterNode, host: HostNic[] | Error,
   if (fatal.length > 0) throw new StartupError(fatal.map(({ text, fix }) => `${text}; ${fix}`).join('\n'), 2, true);
   const names = self.nets.flatMap(({ primary, standby }) => [primary, ...standby]);
   const missing = found.filter(({ what }) => what === 'missing');
-  if (missing.length === names.length)
+  if (missing.length === names.length) {
     throw new StartupError(
       `none of the interfaces configured for node ${self.name} exist: ${missing[0]!.text}; ${missing[0]!.fix}`,
       2,
       true,
     );
+  }
   return found.map(({ text, fix }) => `${text}; ${fix}`);
 }
 
@@ -197,8 +199,9 @@ async function loadActiveConfig(
       : await runConfigReaderProcess({ ask: 'check', text, running: onDisk.cluster, node, looksAtHost: false });
   // If the revision's text is unavailable, the node starts as if it had no revision, and fetches it from the other
   // nodes.
-  if (text === null || read === null)
+  if (text === null || read === null) {
     return running.id === diskId ? edited : { reading: onDisk, record: initialRevisionRecord(diskId) };
+  }
   // Use the file on disk only if its settings differ from the revision's. The digests are equal if only comments were
   // edited.
   if (running.id === diskId && read.cluster.digest !== onDisk.cluster.digest) return edited;

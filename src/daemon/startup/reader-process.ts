@@ -9,8 +9,9 @@ import type { ConfigReaderResults, ConfigReaderRequest, ConfigReaderReply } from
 import { textWithoutSecrets } from '../../config/redaction/redacted-config.js';
 
 async function handleRequest(request: ConfigReaderRequest): Promise<ConfigReaderResults[ConfigReaderRequest['ask']]> {
-  if (request.ask === 'agents')
+  if (request.ask === 'agents') {
     return (await import('../../host/quorum/fence-readiness.js')).checkFenceAgents(request.cluster);
+  }
   if (request.ask === 'check') return (await import('./config-text-check.js')).checkConfigText(request);
   const name = request.ask === 'file' ? request.path : 'the stored configuration';
   const { cluster, text, warnings } =

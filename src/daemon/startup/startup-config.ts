@@ -57,11 +57,12 @@ export async function preflight(options: DaemonOptions): Promise<PreflightResult
   }
   const active = stored.isFileChosen ? null : await checkStored(options, stored, host, cluster.key);
   // A node that runs its own text of the same settings would fail the probation of the revision.
-  if (active?.cluster.digest === cluster.digest)
+  if (active?.cluster.digest === cluster.digest) {
     return {
       ...(active.record.running.fallback !== undefined && active.cluster.key === cluster.key ? active : file),
       isUntested,
     };
+  }
   // A configuration with a single node needs no peer to prove that it works.
   const isProven = active !== null && (!isUntested || active.cluster.nodes.length === 1);
   const draft = isProven && isStillMember(active, cluster, host) ? await draftOf(active, { cluster, text }) : null;

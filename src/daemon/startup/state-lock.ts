@@ -13,8 +13,9 @@ export function lockStateDirectory(stateDir: string): void {
   try {
     lockFileByteRange(openSync(join(stateDir, 'batond.lock'), 'a', 0o600), 0, 1);
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'EAGAIN')
+    if ((error as NodeJS.ErrnoException).code === 'EAGAIN') {
       throw anotherBatondError(`is using the state directory ${stateDir}`);
+    }
     throw unusableDirectoryError('state', stateDir, '--state-dir', error);
   }
 }

@@ -53,8 +53,9 @@ export class RegisterStore {
       this.#save(next);
     } catch (error) {
       const { code = 'EIO', message } = error as NodeJS.ErrnoException;
-      if (code !== this.#writeError)
+      if (code !== this.#writeError) {
         this.#log(`The tie-breaker cannot vote, because it cannot save its record: ${message}`);
+      }
       this.#writeError = code;
       return { is: 'failed', code };
     }

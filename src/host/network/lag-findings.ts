@@ -37,7 +37,7 @@ function checkBondMonitoring({ nic, bond }: HostNic, add: Add): void {
   const { miimonMs, arpIntervalMs, downDelayMs } = bond;
   const set = (settings: string): string =>
     `set ${settings} in the host's network configuration, and run: ip link set ${nic} type bond ${settings}`;
-  if (miimonMs === 0 && arpIntervalMs === 0)
+  if (miimonMs === 0 && arpIntervalMs === 0) {
     add(
       nic,
       'bond-blind',
@@ -45,7 +45,7 @@ function checkBondMonitoring({ nic, bond }: HostNic, add: Add): void {
       `the bond ${nic} has link monitoring disabled (miimon 0), so it does not detect an unplugged cable`,
       set('miimon 100'),
     );
-  else if (miimonMs + downDelayMs > DETECTION_MAX_MS)
+  } else if (miimonMs + downDelayMs > DETECTION_MAX_MS) {
     add(
       nic,
       'bond-slow',
@@ -53,6 +53,7 @@ function checkBondMonitoring({ nic, bond }: HostNic, add: Add): void {
       `the bond ${nic} takes ${miimonMs + downDelayMs} ms to detect an unplugged cable (miimon ${miimonMs}, downdelay ${downDelayMs})`,
       set('miimon 100 downdelay 0'),
     );
+  }
 }
 
 function portsOf(lag: HostNic, host: readonly HostNic[]): HostNic[] {
@@ -63,7 +64,7 @@ function checkPortCount(lag: HostNic, host: readonly HostNic[], add: Add): void 
   const ports = portsOf(lag, host);
   const give = `to add a port, run: ip link set PORT down; ip link set PORT master ${lag.nic}`;
   if (ports.length === 0) add(lag.nic, 'lag-ports', 'error', `the ${lag.kind!} ${lag.nic} has no ports`, give);
-  if (ports.length === 1)
+  if (ports.length === 1) {
     add(
       lag.nic,
       'lag-ports',
@@ -71,6 +72,7 @@ function checkPortCount(lag: HostNic, host: readonly HostNic[], add: Add): void 
       `the ${lag.kind!} ${lag.nic} has only one port (${ports[0]!.nic}), so it provides no redundancy`,
       give,
     );
+  }
 }
 
 /**

@@ -50,8 +50,9 @@ function isInService({ admin, addresses }: HostNic): boolean {
 async function tryMacChange({ nic, mac, admin }: HostNic, ip: IpCommandRunner): Promise<string | null> {
   const set = (address: string): Promise<unknown> => ip(['link', 'set', 'dev', nic, 'address', address]);
   try {
-    if (admin) await set(mac);
-    else {
+    if (admin) {
+      await set(mac);
+    } else {
       await set(derivePlaceholderMac(mac));
       await set(mac);
     }
@@ -65,7 +66,7 @@ async function tryMacChange({ nic, mac, admin }: HostNic, ip: IpCommandRunner): 
 }
 
 function toFinding(nic: string, net: string, kernelError: string): MacChangeSupportFinding {
-  if (/not permitted|permission/i.test(kernelError))
+  if (/not permitted|permission/i.test(kernelError)) {
     return {
       nic,
       net,
@@ -74,6 +75,7 @@ function toFinding(nic: string, net: string, kernelError: string): MacChangeSupp
       text: `baton could not test whether ${nic} can change its MAC address, which network ${net} requires: ${kernelError}`,
       fix: 'run the command as root',
     };
+  }
   return {
     nic,
     net,

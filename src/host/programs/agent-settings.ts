@@ -94,34 +94,38 @@ function checkNfsServer(parameters: Parameters, root: string): ProgramFinding[] 
   const isInstalled = (unit: string): boolean =>
     ['lib', 'usr/lib'].some((it) => existsSync(join(root, it, 'systemd/system', unit))) && !isMasked(root, unit);
   const found: ProgramFinding[] = [];
-  if (enabledUnits(root).includes('nfs-server.service'))
+  if (enabledUnits(root).includes('nfs-server.service')) {
     found.push(
       warning(
         'nfs-server.service starts at boot, even on a standby node, and that server lacks the state of the clients',
         'run: systemctl disable --now nfs-server.service',
       ),
     );
+  }
   const hasNfs3 =
     !isOcfTrue(parameters['nfsv4_only']) && !/^(?:n|no|f|false|off|0)$/i.test(nfsSetting(root, 'nfsd', 'vers3') ?? '');
   const lost = "notifies NFS 3 clients from the node's own address, so they lose their locks in a failover";
-  if (hasNfs3 && isInstalled('rpc-statd-notify.service'))
+  if (hasNfs3 && isInstalled('rpc-statd-notify.service')) {
     found.push(warning(`rpc-statd-notify.service ${lost}`, 'run: systemctl mask rpc-statd-notify.service'));
+  }
   const isStatdSilent = /^(?:y|yes|t|true|on|1)$/i.test(nfsSetting(root, 'statd', 'no-notify') ?? '');
   // With an init script, the agent starts rpc.statd itself, and does not stop nfsdcld.
   const hasInitScript = parameters['nfs_init_script'] || existsSync(join(root, 'etc/init.d/nfs-kernel-server'));
-  if (hasNfs3 && hasInitScript && !isStatdSilent)
+  if (hasNfs3 && hasInitScript && !isStatdSilent) {
     found.push(warning(`rpc.statd ${lost}`, 'set no-notify=1 in the section [statd] of /etc/nfs.conf'));
+  }
   const tracker = readWithDropIns(join(root, 'etc/systemd/system/nfsdcld.service'));
   const stopsWithServer = /^\s*(?:(?:PartOf|BindsTo)=.*\bnfs-(?:kernel-)?server\b|StopWhenUnneeded=(?:yes|true))/m.test(
     tracker,
   );
-  if (hasInitScript && isInstalled('nfsdcld.service') && !stopsWithServer)
+  if (hasInitScript && isInstalled('nfsdcld.service') && !stopsWithServer) {
     found.push(
       warning(
         'nfsdcld.service keeps running after the NFS server has stopped, and keeps its database open on the shared disk',
         'add PartOf=nfs-server.service under [Unit] with: systemctl edit nfsdcld.service',
       ),
     );
+  }
   return found;
 }
 
@@ -129,32 +133,35 @@ function checkNfsNotify({ source_host: sources = '' }: Parameters, root: string)
   const found: ProgramFinding[] = [];
   const directory = '/var/lib/nfs/statd';
   const isDebian = existsSync(join(root, 'etc/init.d/nfs-kernel-server'));
-  if (isDebian && nfsSetting(root, 'statd', 'state-directory-path') !== directory)
+  if (isDebian && nfsSetting(root, 'statd', 'state-directory-path') !== directory) {
     found.push(
       warning(
         `the agent finds no NFS 3 clients in ${directory}, so they lose their locks in a failover`,
         `create that directory, and set state-directory-path=${directory} in the section [statd] of /etc/nfs.conf`,
       ),
     );
+  }
   const known = (readFileOrNull(join(root, 'etc/hosts')) ?? '').replace(/#.*/g, '').split(/\s+/);
-  for (const source of sources.split(',').filter((it) => it !== '' && !known.includes(it)))
+  for (const source of sources.split(',').filter((it) => it !== '' && !known.includes(it))) {
     found.push(
       warning(
         `sm-notify looks up ${source}, so the package fails to start while DNS is unreachable`,
         `add ${source} to /etc/hosts`,
       ),
     );
+  }
   return found;
 }
 
 function checkPostgresql(parameters: Parameters, root: string): ProgramFinding[] {
   const { pgctl = '/usr/bin/pg_ctl', pgdata = '/var/lib/pgsql/data', pgport = '5432' } = parameters;
   const found: ProgramFinding[] = [];
-  if (pgctl.startsWith('/') && !existsSync(join(root, pgctl)))
+  if (pgctl.startsWith('/') && !existsSync(join(root, pgctl))) {
     found.push(error(`${pgctl} does not exist`, 'install PostgreSQL, and set the parameter pgctl to its pg_ctl'));
+  }
   const enabled = enabledUnits(root);
   // Debian's postgresql.service starts every instance under /etc/postgresql whose start.conf says "auto".
-  for (const version of listDirectoryOrEmpty(join(root, 'etc/postgresql')))
+  for (const version of listDirectoryOrEmpty(join(root, 'etc/postgresql'))) {
     for (const name of listDirectoryOrEmpty(join(root, 'etc/postgresql', version))) {
       const [folder, unit] = [join('/etc/postgresql', version, name), `postgresql@${version}-${name}.service`];
       const settings = readFileOrNull(join(root, folder, 'postgresql.conf'));
@@ -171,5 +178,6 @@ function checkPostgresql(parameters: Parameters, root: string): ProgramFinding[]
       const conflict = hasSameData ? `uses the same data directory, ${pgdata}` : `takes port ${pgport}`;
       found.push(warning(`${unit} starts at boot, even on a standby node, and ${conflict}`, fix));
     }
+  }
   return found;
 }

@@ -67,8 +67,9 @@ async function checkCommand({ owner, path, user, isNotification }: Command): Pro
   if (user === undefined) return isNotification ? checkMount() : null;
   const reason = await checkUserCanRun(path, user);
   if (typeof reason !== 'string') return null;
-  if (isUnknownUserRefusal(reason))
+  if (isUnknownUserRefusal(reason)) {
     return error(reason, 'create the user, or correct `user` in the configuration file');
+  }
   return (
     checkMount() ??
     error(reason, `${path} must be a file that ${user} can execute and that only root or ${user} can change`)
@@ -80,29 +81,36 @@ function configuredCommands({ packages, notify }: Cluster, self: ClusterNode): C
   for (const pkg of packages.filter(({ nodes }) => nodes.includes(self.name))) {
     for (const { target, nodes = pkg.nodes } of configuredChecks(pkg)) {
       const run = commandOfCheck(target);
-      if (run !== null && nodes.includes(self.name))
+      if (run !== null && nodes.includes(self.name)) {
         commands.push({ owner: `a health check of package ${pkg.name}`, path: run.command[0]!, user: run.user });
+      }
     }
-    if (pkg.onDrain)
+    if (pkg.onDrain) {
       commands.push({ owner: `the onDrain command of package ${pkg.name}`, path: pkg.onDrain[0]!, user: undefined });
+    }
     for (const {
       commands: { claim },
-    } of pkg.providerAddresses ?? [])
+    } of pkg.providerAddresses ?? []) {
       commands.push({ owner: `a provider command of package ${pkg.name}`, path: claim[0]!, user: undefined });
-    for (const { command, user } of hooksOnNode(pkg, self.name))
+    }
+    for (const { command, user } of hooksOnNode(pkg, self.name)) {
       commands.push({ owner: `a hook of package ${pkg.name}`, path: command[0]!, user });
+    }
     const programs = programsInStartOrder(pkg);
     // A program on the package's own storage exists only while that is mounted.
     const isOnOwnStorage = (path: string): boolean =>
       programs.some(({ mountPoint }) => mountPoint !== undefined && path.startsWith(mountPoint.replace(/\/*$/, '/')));
-    for (const { commands: lines, user } of programs)
-      for (const path of new Set(Object.values(lines).map(([program]) => program!)))
+    for (const { commands: lines, user } of programs) {
+      for (const path of new Set(Object.values(lines).map(([program]) => program!))) {
         if (!isOnOwnStorage(path)) commands.push({ owner: `a command of package ${pkg.name}`, path, user });
+      }
+    }
   }
   for (const to of notify) {
     const run = commandOfReceiver(to);
-    if (run !== null)
+    if (run !== null) {
       commands.push({ owner: 'a notification command', path: run.command[0]!, user: run.user, isNotification: true });
+    }
   }
   return commands;
 }

@@ -19,8 +19,9 @@ export async function checkCopyPreconditions(
   signal: AbortSignal,
 ): Promise<{ text: string; isFault: boolean } | null> {
   const permissionError = whyProgramIsUnsafeToRun(ssh[0]!);
-  if (permissionError !== null)
+  if (permissionError !== null) {
     return { text: `baton refuses to run the ssh command: ${permissionError}`, isFault: true };
+  }
   if (when === undefined) return null;
   const { outcome, output } = await runCommandInSandbox(
     when,

@@ -54,35 +54,41 @@ export function checkOcfAgentCompatibility(
   const warning = (text: string, fix: string): ProgramFinding => ({ severity: 'warning', text, fix });
   const address = parameters['ip'] ?? parameters['ipv6addr'] ?? parameters['ipaddress'] ?? 'ADDRESS';
 
-  if (ADD_ADDRESSES.includes(type))
+  if (ADD_ADDRESSES.includes(type)) {
     return error(`the agent adds an address ${OUTSIDE_THE_GATE}`, `replace it with { address: ${address}, net: NET }`);
-  if (type === 'IPsrcaddr')
+  }
+  if (type === 'IPsrcaddr') {
     return error(
       "the agent rewrites the node's own routes, so the node loses the route to its subnet when the address moves away",
       `replace it with the resources { route: 0.0.0.0/1 via GATEWAY src ${address} } and { route: 128.0.0.0/1 via GATEWAY src ${address} } (docs/configuring/ocf-agents.md)`,
     );
+  }
   if (NEED_PACEMAKER.includes(type)) return error('the agent works only with a running Pacemaker', USE_A_CHECK);
-  if (NEED_PROMOTION.includes(type) || (type === 'pgsql' && /^a?sync$/.test(parameters['rep_mode'] ?? '')))
+  if (NEED_PROMOTION.includes(type) || (type === 'pgsql' && /^a?sync$/.test(parameters['rep_mode'] ?? ''))) {
     return error(
       `${type === 'pgsql' ? 'with this rep_mode ' : ''}the agent needs Pacemaker to promote one instance from replica to primary, which baton cannot do`,
       type === 'mariadb' ? 'use ocf:heartbeat:mysql for a single instance' : USE_A_REQUIRED_CHECK,
     );
-  if (NEED_CLONES.includes(type) && !warm)
+  }
+  if (NEED_CLONES.includes(type) && !warm) {
     return error(
       'the agent must run on all nodes at once, as a Pacemaker clone',
       'run the service on every node outside the package',
     );
+  }
   if (WORK_ALONE.includes(type)) return null;
 
   const code = script.replace(/^\s*#.*$/gm, '').replace(/<longdesc[\s\S]*?<\/longdesc>/g, '');
   const tool = PACEMAKER_TOOL.exec(code)?.[0];
   const tryIt = 'test that the agent starts, monitors and stops its service without Pacemaker';
-  if (ADDS_ADDRESS.test(code))
+  if (ADDS_ADDRESS.test(code)) {
     return warning(`the agent seems to add an address ${OUTSIDE_THE_GATE}`, 'use an `address` resource instead');
-  if (actions.includes('promote'))
+  }
+  if (actions.includes('promote')) {
     return warning(
       'the agent has primary and replica roles (a promote action), but baton only starts, monitors and stops it, and never makes it the primary',
       tryIt,
     );
+  }
   return tool === undefined ? null : warning(`the agent calls ${tool}, which needs a running Pacemaker`, tryIt);
 }

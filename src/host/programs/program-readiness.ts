@@ -38,8 +38,9 @@ export async function checkPackagePrograms(cluster: Cluster, self: ClusterNode):
     }
   }
   found.push(...(await checkSystemdUnits(mine)));
-  if (mine.some(({ onLeaseLoss }) => onLeaseLoss === 'reboot'))
+  if (mine.some(({ onLeaseLoss }) => onLeaseLoss === 'reboot')) {
     found.push(...checkWatchdogDevice(cluster.watchdog!.device));
+  }
   return found;
 }
 

@@ -24,8 +24,9 @@ export function checkProviderCommands({ name, providerAddresses = [] }: Package)
 }
 
 function whyCommandsCannotRun({ provider, commands, environmentFile }: ProviderAddress): string | null {
-  if (provider === undefined)
+  if (provider === undefined) {
     return whyProgramCannotRun(commands.claim[0]!) ?? whyProgramCannotRun(commands.holder[0]!);
+  }
   try {
     const variables = environmentFile === undefined ? {} : readEnvironmentFile(environmentFile);
     return whyProgramCannotRun(findCli(SHIPPED_COMMANDS[provider].cli, variables['PATH'] ?? CLEAN_ENVIRONMENT.PATH));
@@ -47,7 +48,7 @@ export async function askProviders(cluster: Cluster, node: string): Promise<Prog
   const found: ProgramFinding[] = [];
   const failing = new Set<string>();
   const checkedIds = new Set<string>();
-  for (const pkg of cluster.packages.filter(({ nodes }) => nodes.includes(node)))
+  for (const pkg of cluster.packages.filter(({ nodes }) => nodes.includes(node))) {
     for (const entry of pkg.providerAddresses ?? []) {
       const program = entry.commands.holder[0]!;
       if (failing.has(program) || whyCommandsCannotRun(entry) !== null) continue;
@@ -67,6 +68,7 @@ export async function askProviders(cluster: Cluster, node: string): Promise<Prog
       const text = `${subject} cannot be asked: ${answer.text}`;
       found.push({ severity: 'warning', text, fix: `check the credentials and the path to the API; ${FIX}` });
     }
+  }
   return found;
 }
 

@@ -12,13 +12,15 @@ import { checkRouteSyntax } from './route-syntax.js';
 
 export async function checkPackageRoutes(cluster: Cluster, self: ClusterNode, pkg: Package): Promise<ProgramFinding[]> {
   const found = await checkRouteSyntax(pkg, 'this-host');
-  for (const { address, route, isPresent } of routeSourcesOf(cluster, self.name, pkg))
-    if (!isPresent)
+  for (const { address, route, isPresent } of routeSourcesOf(cluster, self.name, pkg)) {
+    if (!isPresent) {
       found.push({
         severity: 'warning',
         text: `package ${pkg.name} cannot start on this host, because its route "${route}" needs the address ${address}`,
         fix: `remove "src ${address}" from the route, or name a virtual IP there`,
       });
+    }
+  }
   if (pkg.dependsOn.length > 0) return found;
   let mayReachMore = false;
   for (const resource of pkg.resources.filter(({ kind }) => kind !== 'address')) {
@@ -33,10 +35,11 @@ export async function checkPackageRoutes(cluster: Cluster, self: ClusterNode, pk
         fix,
       });
     for (const hop of hops) {
-      if (!hasInterface(cluster, hop, nics))
+      if (!hasInterface(cluster, hop, nics)) {
         report(`this host has no interface ${hop.dev}`, 'correct the name after "dev"');
-      else if (!mayReachMore && !(await isGatewayNear(cluster, self, hop, nics)))
+      } else if (!mayReachMore && !(await isGatewayNear(cluster, self, hop, nics))) {
         report(`${hop.via} is in none of this host's subnets`, 'correct the gateway, or add "dev INTERFACE onlink"');
+      }
     }
     mayReachMore ||= hops.some(({ via }) => via === undefined);
   }
@@ -64,8 +67,9 @@ async function isGatewayNear(
       resources.flatMap((it) => (it.kind === 'address' ? it.address : [])),
     ),
   ];
-  if (subnets.some((it) => it.family === gateway.family && samePrefix(it.address, gateway.address, it.prefixLength)))
+  if (subnets.some((it) => it.family === gateway.family && samePrefix(it.address, gateway.address, it.prefixLength))) {
     return true;
+  }
   const routes = await toolOutput('ip', [
     `-${gateway.family}`,
     '-j',

@@ -79,7 +79,7 @@ function canonicalDevicePath(name: string): string {
 
 /** Checks the watchdog device without opening it, because opening it would arm it. */
 export function checkWatchdogDevice(device: string, etc = '/etc'): ProgramFinding[] {
-  if (!statSync(device, { throwIfNoEntry: false })?.isCharacterDevice())
+  if (!statSync(device, { throwIfNoEntry: false })?.isCharacterDevice()) {
     return [
       {
         severity: 'error',
@@ -90,6 +90,7 @@ export function checkWatchdogDevice(device: string, etc = '/etc'): ProgramFindin
             : "pass the host's watchdog device to the container, and note that it resets the whole host",
       },
     ];
+  }
   const kernelLog = (): string => runToolSync('dmesg', []).stdout;
   const defect = findWatchdogDefect(readWatchdogTraits(device, { kernelLog }));
   if (defect) return [{ severity: 'error', text: `the watchdog ${device} ${defect.text}`, fix: defect.fix }];

@@ -53,13 +53,13 @@ export async function checkSystemdUnits(packages: readonly Package[]): Promise<P
       if (unit['LoadState'] === undefined) {
         const text = `systemd gives no information about ${what}${lastOutputLineAsErrorSuffix(output)}`;
         found.push({ severity: 'error', text, fix: 'on a host without systemd, use an exec or service resource' });
-      } else if (unit['LoadState'] !== 'loaded')
+      } else if (unit['LoadState'] !== 'loaded') {
         found.push({
           severity: 'error',
           text: `${what} cannot be loaded (its state is ${unit['LoadState']})`,
           fix: `for details, run: systemctl status ${name}`,
         });
-      else {
+      } else {
         const members = await membersOf(unit);
         found.push(...monitoringFindings(what, unit, members));
         managed.push(...[unit, ...members].map((each) => ({ owner, program, unit: each })));
@@ -77,8 +77,9 @@ export async function checkSystemdUnits(packages: readonly Package[]): Promise<P
     for (const { how, fix } of await activationsOf(each.unit, [
       ...booted,
       ...(each.owner.exclusive ? ofOtherPackages : []),
-    ]))
+    ])) {
       found.push({ severity: 'warning', text: `${what} ${how}, even on a standby node${risk}`, fix });
+    }
     found.push(...timeoutFindings(what, each, defaults));
   }
   return found;
@@ -101,18 +102,21 @@ function monitoringFindings(what: string, unit: UnitProperties, members: readonl
   const warn = (text: string, fix: string): ProgramFinding[] => [{ severity: 'warning', text: `${what} ${text}`, fix }];
   const isOneshot = unit['Type'] === 'oneshot';
   const remains = unit['RemainAfterExit'] === 'yes';
-  if (isOneshot && !remains)
+  if (isOneshot && !remains) {
     return warn('becomes inactive after its start, which counts as a failure', 'set RemainAfterExit=yes in the unit');
-  if (!isOneshot && remains)
+  }
+  if (!isOneshot && remains) {
     return warn(
       'stays active when its processes die, so a crash causes no failover',
       'set RemainAfterExit=no and PIDFile= in the unit, or add a check to the package',
     );
-  if (isOneshot && members.length === 0 && /^{ path=(?:\/usr)?\/bin\/true /.test(unit['ExecStart'] ?? ''))
+  }
+  if (isOneshot && members.length === 0 && /^{ path=(?:\/usr)?\/bin\/true /.test(unit['ExecStart'] ?? '')) {
     return warn(
       'has no process of its own and starts no other unit that is part of it, so baton can neither monitor nor stop the real service',
       'name the unit that runs the service, such as postgresql@15-main.service instead of postgresql.service',
     );
+  }
   return [];
 }
 
@@ -171,14 +175,17 @@ function activationBy(starter: UnitProperties, unit: UnitProperties): Activation
   const withReload = (command: string): Activation => ({ how, fix: `run: ${command}; systemctl daemon-reload` });
   if (unit['SourcePath']?.startsWith('/etc/init.d/')) return enabled(id);
   const link = findDependencyLink(by, id);
-  if (link?.startsWith('/etc/'))
+  if (link?.startsWith('/etc/')) {
     return unit['UnitFileState'] === 'enabled' ? enabled(id) : withReload(`rm ${shellWord(link)}`);
+  }
   if (link?.startsWith('/run/systemd/system/')) return withReload(`rm ${shellWord(link)}`);
   const cluster = /^postgresql@([^-]+)-(.+)\.service$/.exec(id);
-  if (link && cluster)
+  if (link && cluster) {
     return withReload(`echo manual > ${shellWord(`/etc/postgresql/${cluster[1]}/${cluster[2]}/start.conf`)}`);
-  if (link && unit['SourcePath'] === '/etc/fstab')
+  }
+  if (link && unit['SourcePath'] === '/etc/fstab') {
     return { how, fix: 'add noauto to its options in /etc/fstab, then run: systemctl daemon-reload' };
+  }
   if (link) {
     // Suggest a link to /dev/null in /etc, which overrides the dependency link that a distribution or a systemd
     // generator installed.

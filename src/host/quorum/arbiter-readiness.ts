@@ -49,8 +49,9 @@ const ANSWERS_WITHIN_MS = 3000;
  * answers.
  */
 export async function checkArbiterEndpoints(cluster: Cluster): Promise<ArbiterFinding[]> {
-  if (configuredArbiter(cluster)?.kind === 'baton')
+  if (configuredArbiter(cluster)?.kind === 'baton') {
     return (await import('./tie-breaker-readiness.js')).checkTieBreaker(cluster);
+  }
   const found = checkArbiterCertificates(cluster);
   const arbiter = configuredEtcdArbiter(cluster);
   if (arbiter === null || found.length > 0) return found;

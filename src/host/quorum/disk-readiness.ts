@@ -124,15 +124,18 @@ function checkDisk(path: string, wanted: ArbiterDiskSpec, leastBytes: number, id
   ids.add(it.header.storageId);
   const { nodes, documentBytes } = it.header;
   const missing = wanted.nodes.filter((node) => !nodes.includes(node));
-  if (documentBytes < leastBytes)
+  if (documentBytes < leastBytes) {
     return report(
       'small',
       `the arbiter disk ${path} was initialized with ${documentBytes} bytes for the cluster state, but this configuration needs ${leastBytes}`,
       `${INIT} --force`,
     );
-  if (missing.length > 0)
+  }
+  if (missing.length > 0) {
     return report('no-place', `the arbiter disk ${path} has no slot for node ${missing.join(', ')}`, INIT);
-  if (it.old)
+  }
+  if (it.old) {
     return report('old-key', `the arbiter disk ${path} was initialized with an older cluster key`, INIT, 'warning');
+  }
   return [];
 }

@@ -62,7 +62,7 @@ export function checkFenceAgent(
 function names(agent: FenceAgent, { parameters }: AgentMetadata): FenceFinding[] {
   const known = parameters.flatMap(({ name, obsoletes }) => [name, ...(obsoletes === undefined ? [] : [obsoletes])]);
   return configuredParameterNames(agent).flatMap((name) => {
-    if (!known.includes(name))
+    if (!known.includes(name)) {
       return [
         fenceFinding(
           agent,
@@ -72,6 +72,7 @@ function names(agent: FenceAgent, { parameters }: AgentMetadata): FenceFinding[]
           'correct the parameter name in the configuration file',
         ),
       ];
+    }
     const newer = parameters.find(({ obsoletes }) => obsoletes === name)?.name;
     if (newer === undefined) return [];
     return [
@@ -108,8 +109,9 @@ function checkRequiredParameters(agent: FenceAgent, { parameters }: AgentMetadat
 
 /** Returns whether a parameter is required, has no default, and is not configured under any of its names. */
 function isMissing(parameter: AgentParameter, all: readonly AgentParameter[], given: readonly string[]): boolean {
-  if (!parameter.required || parameter.preset !== undefined || parameter.deprecated || parameter.name === 'action')
+  if (!parameter.required || parameter.preset !== undefined || parameter.deprecated || parameter.name === 'action') {
     return false;
+  }
   const newer = all.filter(({ obsoletes }) => obsoletes === parameter.name).map(({ name }) => name);
   const same = [parameter.name, ...(parameter.obsoletes === undefined ? [] : [parameter.obsoletes]), ...newer];
   return !same.some((name) => given.includes(name) || given.includes(`${name}_script`));
@@ -151,7 +153,7 @@ function actions(agent: FenceAgent, traits: FenceAgentMetadata): FenceFinding[] 
   const { action, unfence } = agent;
   if (traits.actions.length === 0 || fenceAgentEffectOnAddresses(agent) === 'gate') return [];
   const does = effectiveFenceAction(agent, traits);
-  if (!traits.actions.includes(does))
+  if (!traits.actions.includes(does)) {
     return [
       fenceFinding(
         agent,
@@ -161,8 +163,9 @@ function actions(agent: FenceAgent, traits: FenceAgentMetadata): FenceFinding[] 
         'use another agent',
       ),
     ];
+  }
   const found: FenceFinding[] = [];
-  if (does !== action)
+  if (does !== action) {
     found.push(
       fenceFinding(
         agent,
@@ -172,6 +175,7 @@ function actions(agent: FenceAgent, traits: FenceAgentMetadata): FenceFinding[] 
         `set action: ${does}`,
       ),
     );
+  }
   if (does !== 'off' || unfence === 'manual' || canUnfenceRemotely(agent, traits)) return found;
   const isOwn = traits.opensItself;
   const text = isOwn
@@ -185,10 +189,11 @@ function actions(agent: FenceAgent, traits: FenceAgentMetadata): FenceFinding[] 
 function checkVerifiesPowerOff(agent: FenceAgent, traits: FenceAgentMetadata): FenceFinding[] {
   if (!('agent' in agent.run) || fenceAgentEffectOnAddresses(agent) !== 'node') return [];
   const fix = 'if another fence agent can verify that the node is off, list that agent first under fenceAgents';
-  if (traits.actions.length > 0 && !traits.actions.includes('status'))
+  if (traits.actions.length > 0 && !traits.actions.includes('status')) {
     return [fenceFinding(agent, 'unseen', 'warning', 'the agent cannot verify that a node is really off', fix)];
+  }
   const { method = '', missing_as_off: missing = '' } = agent.run.parameters;
-  if (method === 'cycle' && effectiveFenceAction(agent, traits) === 'reboot')
+  if (method === 'cycle' && effectiveFenceAction(agent, traits) === 'reboot') {
     return [
       fenceFinding(
         agent,
@@ -198,6 +203,7 @@ function checkVerifiesPowerOff(agent: FenceAgent, traits: FenceAgentMetadata): F
         'set method: onoff',
       ),
     ];
+  }
   if (!/^(?:1|yes|on|true)$/i.test(missing)) return [];
   const text = 'with missing_as_off, a misspelled plug is reported as successfully fenced';
   return [fenceFinding(agent, 'unseen', 'warning', text, 'remove missing_as_off')];

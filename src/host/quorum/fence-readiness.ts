@@ -58,19 +58,21 @@ export async function checkFenceAgents(cluster: Cluster): Promise<FenceAgentChec
   const all = await Promise.all(
     cluster.fenceAgents.map(async (agent) => {
       const refusal = expectedRefusalOf(fenceAgentPath(agent));
-      if (refusal !== null)
+      if (refusal !== null) {
         return {
           findings: [unusableAgentFinding(agent, refusal)],
           setup: describeSetup(agent, null, null),
           traits: null,
         };
+      }
       const metadata = 'agent' in agent.run ? await read(fenceAgentPath(agent)) : null;
-      if (typeof metadata === 'string')
+      if (typeof metadata === 'string') {
         return {
           findings: [unreadableMetadataFinding(agent, metadata)],
           setup: describeSetup(agent, null, null),
           traits: null,
         };
+      }
       const traits = metadata && fenceAgentTraits(agent, metadata);
       const findings = metadata && traits ? checkFenceAgent(agent, metadata, traits) : [];
       return { findings, setup: describeSetup(agent, metadata, traits), traits };

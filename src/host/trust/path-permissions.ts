@@ -46,14 +46,16 @@ export async function findPermissionProblem(
   for (let links = 0; names.length > 0 && links <= LINKS_MAX;) {
     const at = join(directory, names.shift()!);
     const found = await lstat(at).catch(() => null);
-    if (found === null)
+    if (found === null) {
       return isShared ? { text: `other users can create ${at}`, fix: MOVE_FIX, isMissing: true } : null;
+    }
     const problem = (text: string, command: string): PermissionProblem => ({
       text: `${at} ${text}`,
       fix: `${found.isDirectory() ? MOVE_FIX + ', or' : 'review the file, then'} run: ${command} ${shellWord(at)}`,
     });
-    if (found.uid !== 0 && found.uid !== owner.uid)
+    if (found.uid !== 0 && found.uid !== owner.uid) {
       return problem(`is owned by user ${found.uid}`, found.isSymbolicLink() ? 'chown -h root' : 'chown root');
+    }
     if (found.isSymbolicLink()) {
       const target = await readlink(at).catch(() => '');
       names.unshift(...target.split('/'));

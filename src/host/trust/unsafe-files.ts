@@ -21,7 +21,7 @@ export async function checkScriptPermissions(settings: readonly PrivilegedSettin
   const found: UnsafeFileFinding[] = [];
   const checked = new Set<string>();
   const owners = new Map<string, TrustedOwner>();
-  for (const { label, commands = [], user: configuredUser } of settings)
+  for (const { label, commands = [], user: configuredUser } of settings) {
     for (const { path, user } of commands.flatMap((command) => findCommandScripts(command, configuredUser))) {
       if (checked.has(`${user}:${path}`)) continue;
       checked.add(`${user}:${path}`);
@@ -34,6 +34,7 @@ export async function checkScriptPermissions(settings: readonly PrivilegedSettin
       const text = `${label} runs the script ${path}, which other users can change, because ${problem.text}`;
       found.push({ severity: 'error', text, fix: problem.fix });
     }
+  }
   return found;
 }
 

@@ -44,8 +44,9 @@ export function hasFailingPrograms({ state, node, barred = [], obstacle }: Packa
  */
 export function fixByRequests({ packages }: NodeStatus, requests: readonly ClusterRequest[], condition?: string): Fix {
   const nodes = requests.flatMap((request) => (request.ask === 'node-run' ? request.node : []));
-  if (nodes.length > 0 && packages.some(({ programs = [] }) => programs.length > 0))
+  if (nodes.length > 0 && packages.some(({ programs = [] }) => programs.length > 0)) {
     condition = `${condition ? `${condition} and` : 'If'} any replicated data (such as DRBD) on ${nodes.join(' and ')} is up to date`;
+  }
   return { command: requests.map(commandLine).join(' && '), requests, ...(condition && { condition }) };
 }
 
@@ -54,11 +55,12 @@ export function placementFix(status: NodeStatus, pkg: PackageStatus): Fix | unde
   const { obstacle } = pkg;
   if (obstacle === undefined || status.membership?.quorum === false || pkg.state === 'unclean') return undefined;
   const { requests, nodes } = obstacle;
-  if (requests === null)
+  if (requests === null) {
     return startDaemonFix(
       status,
       nodes.filter((node) => !status.halted.includes(node)),
     );
+  }
   const failedFences = (status.membership?.fences ?? []).filter(
     ({ node, state }) => node === pkg.node && state === 'failed',
   );

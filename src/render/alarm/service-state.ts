@@ -245,8 +245,9 @@ function reasonOf(
   if (doubt === 'restarting') return `batond on ${node} is restarting, which normally does not interrupt the service`;
   if (cause === 'maintenance') return `the cluster is in maintenance mode, and batond on ${node} does not answer`;
   if (doubt === 'other-software') return 'other software is serving its virtual IP, so baton has not started it';
-  if (doubt === 'heard-by-coordinator')
+  if (doubt === 'heard-by-coordinator') {
     return `${self} cannot reach ${node}, but the coordinator ${membership?.coordinator} has not started a failover`;
+  }
   if (cause === 'quorum') {
     if (doubt === null) return `the cluster ${lostQuorumPhrase(status)}`;
     if (hasNodeAlarm(status, 'node-removed')) return `${self} has been removed from the cluster`;
@@ -285,8 +286,9 @@ export function lostQuorumPhrase({ membership }: NodeStatus): string {
 /** The nodes that a node without a quorum cannot reach may have a quorum of their own. */
 function findIsolation(status: NodeStatus): AvailabilityFacts['isolation'] {
   const { quorum, coordinator, committed, voters = [], waitingFor = '', isLeftOut } = status.membership ?? {};
-  if (quorum !== false)
+  if (quorum !== false) {
     return coordinator && committed === null && isUnheardBy(status, coordinator) ? 'not-member' : null;
+  }
   const silent = unreachedNodes(status);
   const votes = voters.filter((name) => name === '@arbiter' || silent.includes(name)).length;
   // An operator may have forced the nodes for which this one waits to go on without it.
@@ -308,8 +310,9 @@ function findImpairment(
   const { priorities, reachability } = pkg;
   // The status contains only this node's program states, so use them only if the package is on this node.
   const programs = isHere ? (pkg.programs ?? []) : [];
-  if (reachability?.state === 'doubtful')
+  if (reachability?.state === 'doubtful') {
     return { state: 'unknown', severity: 'warning', cause: 'unreachable', reason: reachability.text };
+  }
   if (pkg.netsLossy !== undefined) {
     const reason = `${node} loses frames on network ${pkg.netsLossy.join(', ')}`;
     return { state: 'degraded', severity: 'warning', cause: 'network', reason };

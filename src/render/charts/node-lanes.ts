@@ -63,8 +63,9 @@ class NodeLanes {
     const runs = layout.packages.map((one) => `runs ${one.name}`);
     const hears = layout.nodes.filter((other) => other.name !== node.name).map((other) => `view of ${other.name}`);
     this.#clusterViews = ['role', ...runs, ...hears];
-    for (const label of ['role', 'lease', 'gate', ...runs, ...hears, 'alarms'])
+    for (const label of ['role', 'lease', 'gate', ...runs, ...hears, 'alarms']) {
       this.#tracks.set(label, new LaneSegmentBuilder());
+    }
   }
 
   all(endMs: Ms): TimelineLane[] {
@@ -118,11 +119,12 @@ class NodeLanes {
         );
         break;
       case 'gate':
-        if (entry.to !== undefined)
+        if (entry.to !== undefined) {
           this.#track('gate').set(
             at,
             entry.to === 'open' ? { tone: 'good', text: 'open' } : { ...NEUTRAL, text: 'closed' },
           );
+        }
         break;
       case 'package':
         this.#package(entry);
@@ -168,14 +170,16 @@ class NodeLanes {
   #showRole({ at, evidence }: NodeLogEntry): void {
     const term = typeof evidence?.['term'] === 'number' ? `, term ${evidence['term']}` : '';
     const follows = this.#coordinator !== null && this.#coordinator !== this.#node.name;
-    if (this.#role === 'coordinator')
+    if (this.#role === 'coordinator') {
       this.#track('role').set(at, { tone: this.#toneOf(this.#node.name), text: `coordinator${term}` });
-    else if (this.#role !== 'follower') this.#track('role').set(at, { tone: 'warn', text: `${this.#role}${term}` });
-    else
+    } else if (this.#role !== 'follower') {
+      this.#track('role').set(at, { tone: 'warn', text: `${this.#role}${term}` });
+    } else {
       this.#track('role').set(at, {
         ...NEUTRAL,
         text: follows ? `follows ${this.#coordinator}${term}` : 'no coordinator',
       });
+    }
   }
 
   #package(entry: NodeLogEntry): void {
@@ -186,27 +190,30 @@ class NodeLanes {
       this.#track(label).set(at, null);
       const floating = this.#layout.packages.find((one) => one.name === name)?.addresses ?? [];
       for (const address of floating) this.#carried.delete(address);
-    } else if (state === 'running')
+    } else if (state === 'running') {
       this.#track(label).set(at, {
         tone: this.#toneOf(this.#node.name),
         text: name,
         detail: `package ${name} is running on this node`,
       });
-    else
+    } else {
       this.#track(label).set(at, {
         tone: state === 'failed' || state === 'unclean' ? 'bad' : 'warn',
         text: state,
         detail: `package ${name} is ${state}`,
       });
+    }
   }
 
   #peer(entry: NodeLogEntry): void {
     const name = entry.peer ?? '';
     const peer = this.#peers.get(name) ?? { health: 'unheard', down: new Set<string>(), rerouted: false };
     this.#peers.set(name, peer);
-    if (entry.event === 'peer-health') peer.health = entry.to ?? peer.health;
-    else if (entry.event === 'rerouted') peer.rerouted = entry.to === 'public';
-    else if (entry.net !== undefined) {
+    if (entry.event === 'peer-health') {
+      peer.health = entry.to ?? peer.health;
+    } else if (entry.event === 'rerouted') {
+      peer.rerouted = entry.to === 'public';
+    } else if (entry.net !== undefined) {
       if (entry.to === 'down') peer.down.add(entry.net);
       else peer.down.delete(entry.net);
     }

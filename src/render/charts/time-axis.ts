@@ -38,8 +38,9 @@ export function timeOfDayAxis(fromMs: Ms, toMs: Ms, widthPx: number, shiftMs: Ms
   const clock = (at: Ms): string => new Date(Math.round(at + shiftMs)).toISOString().slice(11, 23);
   const stepMs = CLOCK_STEPS_MS.find((ms) => ms >= ((toMs - fromMs) * TICK_PX) / widthPx) ?? CLOCK_STEPS_MS.at(-1)!;
   const ticks: TimeAxis['ticks'] = [];
-  for (let at = Math.ceil((fromMs + shiftMs) / stepMs) * stepMs - shiftMs; at <= toMs; at += stepMs)
+  for (let at = Math.ceil((fromMs + shiftMs) / stepMs) * stepMs - shiftMs; at <= toMs; at += stepMs) {
     ticks.push({ x: axis.x(at), text: clock(at).slice(0, stepMs < 60_000 ? 8 : 5) });
+  }
   // Drop the ticks at the very edges, whose labels would be cut off.
   return { ...axis, ticks: ticks.filter(({ x }) => x > TICK_PX / 3 && x < widthPx - TICK_PX / 3), moment: clock };
 }

@@ -38,10 +38,12 @@ export function renderTopology(data: TopologyData, form: 'wide' | 'narrow' = 'wi
     const found = mark(part);
     if (found && (crossed || found.badges.length > 0)) badges.push(badge(at, found, crossed));
   };
-  for (const { node, card, from, to } of plan.cables)
+  for (const { node, card, from, to } of plan.cables) {
     addBadge(middle(from, to), { kind: 'cable', node, nic: card }, true);
-  for (const { name, from, to, bend } of plan.trunks)
+  }
+  for (const { name, from, to, bend } of plan.trunks) {
     addBadge([(from[0] + to[0]) / 2, (from[1] + to[1]) / 2 - bend], { kind: 'trunk', name }, true);
+  }
   for (const { name, ...box } of plan.switches) addBadge(corner(box), { kind: 'switch', name });
   for (const { name, arbiter, ...box } of plan.clients) {
     addBadge(corner(box), { kind: 'client', name });

@@ -19,7 +19,7 @@ export function isClusterWideAlarm(alarm: string): boolean {
 
 export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
   const found: Finding[] = [];
-  for (const status of reports)
+  for (const status of reports) {
     for (const alarm of describeAlarms(status)) {
       const { code, subject, severity, title, problem, statement, effect, action, since } = alarm;
       if (isExplainedByAbsentPeer(status, alarm)) continue;
@@ -27,8 +27,9 @@ export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
       if (
         isShared &&
         found.some((it) => it.kind === code && (it.about.package ?? it.about.node ?? it.about.net) === subject)
-      )
+      ) {
         continue;
+      }
       const isLost = code === 'node-lost';
       const { node: peer, program: _program, ...names } = alarm.about;
       const about = isLost
@@ -50,6 +51,7 @@ export function alarmFindings(reports: readonly NodeStatus[]): Finding[] {
         causedBy: sharedDelay ? [sharedDelay] : causesOfAlarm(status, alarm),
       });
     }
+  }
   return found;
 }
 
@@ -76,8 +78,9 @@ function isExplainedByAbsentPeer(status: NodeStatus, { code, about }: AlarmDescr
 function locatedAdvice(status: NodeStatus, { code, about, subject, action }: AlarmDescription): string | undefined {
   if (code === 'node-lost') return adviseOnSilence(status, subject);
   // A member that drops the heartbeats also drops the report of its failure.
-  if (code === 'heartbeats-blocked' && status.nics.some(({ bond }) => bond?.heardNodes?.includes(about.node ?? '')))
+  if (code === 'heartbeats-blocked' && status.nics.some(({ bond }) => bond?.heardNodes?.includes(about.node ?? ''))) {
     return `Run \`baton status\` on ${about.node}, because a failed member of its LACP bond has the same effect. ${action}`;
+  }
   const fault = code === 'link-degraded' ? lossFaultOf(status, `${status.node}/${subject}`) : undefined;
   return fault?.alternatives && `${locationText(fault)}. ${action}`;
 }

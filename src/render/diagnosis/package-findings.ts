@@ -58,8 +58,9 @@ export function packageFindings(
       pkg.obstacle &&
       !cause.fix?.requests?.some((it) => 'package' in it && it.package === pkg.name) &&
       pkg.state !== 'unclean'
-    )
+    ) {
       examined.set(verdict, key);
+    }
     if (!groups.has(key)) groups.set(key, { cause, members: [], dependsOn });
     groups.get(key)!.members.push(service);
   }
@@ -83,10 +84,12 @@ const EFFECTS: Readonly<Record<Availability, (labels: string) => string>> = {
 };
 
 function effectOf({ state, severity, doubt, cause }: ServiceState, labels: string): string {
-  if (doubt === 'clients-answered')
+  if (doubt === 'clients-answered') {
     return `Clients get answers from ${labels}, which may be errors unless the check is wrong.`;
-  if (state === 'degraded' && severity === 'warning' && cause === 'network')
+  }
+  if (state === 'degraded' && severity === 'warning' && cause === 'network') {
     return `Clients of ${labels} are affected, because some of their packets are lost.`;
+  }
   return EFFECTS[state === 'degraded' && severity === 'warning' ? 'up' : state](labels);
 }
 
@@ -119,9 +122,11 @@ function describeGroup(status: NodeStatus, members: readonly ServiceState[], rea
 /** Returns one sentence for each reason why the probes cannot confirm that clients reach a running package. */
 export function unverifiedNotes({ packages }: NodeStatus): string[] {
   const byReason = new Map<string, string[]>();
-  for (const { name, state, reachability } of packages)
-    if (state === 'running' && reachability?.state === 'unverified')
+  for (const { name, state, reachability } of packages) {
+    if (state === 'running' && reachability?.state === 'unverified') {
       byReason.set(reachability.text, [...(byReason.get(reachability.text) ?? []), name]);
+    }
+  }
   return [...byReason].map(
     ([reason, names]) => `The reachability of ${abbreviateList(names)} is not verified: ${reason}.`,
   );

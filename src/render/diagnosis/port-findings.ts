@@ -67,14 +67,16 @@ function adviseOnPort(
 ): Advice {
   const action = `Check the cable and the switch port of ${nic}, including its VLANs and the uplink of the switch.`;
   const activate = (port: string): string => `ip link set ${bond} type bond active_slave ${port}`;
-  if (state === 'down')
+  if (state === 'down') {
     return {
       action: `Check its cable and its switch port. If it was set down, run \`ip link set ${nic} up\` on ${node} after the repair.`,
     };
-  if (reason === 'not-aggregated')
+  }
+  if (reason === 'not-aggregated') {
     return {
       action: `Check that the switch port of ${nic} runs LACP, in the same group and at the same speed as the other ports of ${bond}.`,
     };
+  }
   if (state !== 'active') {
     const retest = `A backup port does not send, so baton may not notice the repair. To clear the failure, run \`ip link set ${nic} down; sleep 1; ip link set ${nic} up\` on ${node}. To test the port with the clients' traffic, run \`${activate(nic)}\` there.`;
     return { action: reason === 'unreachable' ? `${action} ${retest}` : action };
@@ -85,10 +87,11 @@ function adviseOnPort(
   );
   const other = usable.find(({ health }) => health === 'up') ?? usable[0];
   if (other === undefined) return { action: `${bond} has no other working port, so leave ${nic} up. ${action}` };
-  if (new Set(usable.map((it) => it.nic)).size < minLinks)
+  if (new Set(usable.map((it) => it.nic)).size < minLinks) {
     return {
       action: `Leave ${nic} up, because ${bond} has min_links ${minLinks}, and goes down as a whole with fewer ports. ${action}`,
     };
+  }
   const fix =
     mode === 'lacp'
       ? { command: `ip link set ${nic} down`, condition: 'To move all traffic to the other ports' }

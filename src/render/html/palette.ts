@@ -90,8 +90,9 @@ export function colorNameForNode(names: readonly string[], node: string): Palett
 /** Formats a color scheme as CSS variable declarations. */
 export function cssVariables({ tones, ...plain }: ColorScheme): string {
   const all = Object.entries(plain).map(([name, colour]) => `--${name}:${colour}`);
-  for (const tone of TONES)
+  for (const tone of TONES) {
     for (const [part, colour] of Object.entries(tones[tone])) all.push(`--${tone}-${part}:${String(colour)}`);
+  }
   return all.join(';');
 }
 

@@ -35,8 +35,9 @@ export function summarizeFaults(
     for (const fault of quality?.faults ?? []) {
       const nodes = offlineNodesBehind(status, fault);
       for (const node of nodes) offline.add(node);
-      if (nodes.length === 0)
+      if (nodes.length === 0) {
         add(JSON.stringify(fault), { state: fault.state ?? 'lossy', text: networkFaultSentence(net, fault, links) });
+      }
     }
     const loss = quality && unlocatedLoss(quality);
     if (loss) add(loss, { state: 'lossy', text: `On network ${net}, ${loss}` });

@@ -154,11 +154,12 @@ export function nicDetailText(nic: NicStatus, status: NodeStatus, paint: Coloriz
     `  addresses      ${nic.carrying.length > 0 ? nic.carrying.join(' ') : paint.dim('none')}`,
     `  packets        ${formatCount(nic.rxPackets)} received, ${formatCount(nic.txPackets)} sent`,
   ];
-  if (!nets.some(({ name, routed }) => routed && name === nic.net))
+  if (!nets.some(({ name, routed }) => routed && name === nic.net)) {
     lines.push(
       ...labeled('receives from', nicAgeList(nic.hears, paint)),
       ...labeled('received by', nicAgeList(nic.heardBy, paint)),
     );
+  }
   if (nic.macs) lines.push(`  virtual MACs   ${nic.macs.map((mac) => macText(mac, paint)).join(', ')}`);
   lines.push(...bondRows(nic.ports, paint));
   lines.push(...linkRows(nic.link), ...labeled('paths', pathTable(`${status.node}/${nic.name}`, status, paint)));

@@ -17,8 +17,9 @@ export function networkDetailText(net: string, status: NodeStatus, paint: Colori
 
 function networkVerdict(net: string, status: NodeStatus, paint: Colorizer): string[] {
   const own = status.nets.find(({ name }) => name === net);
-  if (own === undefined)
+  if (own === undefined) {
     return wrapWords(`${status.node} is not on network ${net}, so it knows only what the other hosts report.`);
+  }
   const { quality } = own;
   const located = summarizeFaults(status, [{ net, quality }]).map(({ text }) => text);
   // A fault that poll frames do not show, such as a firewall or a lost route, has only an alarm.
@@ -28,10 +29,11 @@ function networkVerdict(net: string, status: NodeStatus, paint: Colorizer): stri
   const isEveryNicUp = configuredNics(status)
     .filter((it) => it.net === net)
     .every(({ node, nics }) => nics.every((nic) => nicFaultText(status, net, `${node}/${nic}`, paint) === null));
-  if (!isEveryNicUp)
+  if (!isEveryNicUp) {
     return wrapWords(`baton has located no fault on network ${net}, but not every interface is known to work.`).map(
       paint.warn,
     );
+  }
   const paths = quality?.paths.length ?? 0;
   const claim = `Network ${net} is up${paths > 0 ? `, with ${pluralize(paths, 'working path')}` : ''}`;
   const caveat = quality ? lossCaveat({ quality }) : null;

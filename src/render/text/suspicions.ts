@@ -18,8 +18,9 @@ export function suspicionOf(fault: LinkFaultStatus, nics: string[]): SuspectedFa
   switch (fault.kind) {
     case 'interface': {
       const other = fault.alternatives?.find((it) => it.kind === 'interface');
-      if (other === undefined || fault.direction === 'both')
+      if (other === undefined || fault.direction === 'both') {
         return { what: NIC_FAULTS[fault.direction], nics: [fault.nic], text };
+      }
       return {
         what: 'one-way',
         nics: fault.direction === 'sends' ? [fault.nic, other.nic] : [other.nic, fault.nic],

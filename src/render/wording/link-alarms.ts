@@ -56,8 +56,9 @@ export function describeImpairedNic(
 }
 
 export function describeImpairedPath({ net, fault }: AlarmFacts['path-impaired']): string {
-  if (fault.traffic === 'multicast')
+  if (fault.traffic === 'multicast') {
     return `on network ${net}, multicast from ${nicText(fault.from)} no longer reaches ${nicText(fault.to)}, although unicast does. baton cannot tell which end is at fault, so it moves nothing`;
+  }
   const failure = `on network ${net}, the clients' connections and the heartbeats with ${fault.peer} both fail on ${nicText(fault.nic)}, although poll frames pass. Either the interface writes wrong checksums, or a firewall drops TCP and UDP`;
   if (fault.standby === null) return failure;
   return `${failure}. ${fault.hasTried ? `A move to ${fault.standby} did not help` : `baton is trying ${fault.standby}`}`;

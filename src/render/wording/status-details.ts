@@ -27,10 +27,11 @@ export function quorumWaitWords({ code, voters, seconds, hasTargets, command }: 
     case 'state-directory':
       return waiting('for the state directory to become writable');
     case 'ping-target':
-      if (voters.length === 0)
+      if (voters.length === 0) {
         return waiting(
           `until its startup delay has ended and ${hasTargets ? 'a ping target answers' : 'its network works'}`,
         );
+      }
       return waiting(
         `until ${hasTargets ? 'a ping target answers and ' : ''}${names} either comes online or is known to be offline`,
       );
@@ -94,13 +95,15 @@ export function describeReachability({ state, code, probes, ports = [] }: Reacha
   if (code === 'clients') return describePorts(ports);
   if (code !== 'probed' && code !== 'address-only') return WHY_UNVERIFIED[code];
   const clauses = probes.map((probe) => {
-    if (state === 'reachable')
+    if (state === 'reachable') {
       return probe.kind === 'ping'
         ? `${probe.target} answers pings from ${probe.address}`
         : `the check ${probe.check} passes from ${probe.observers.join(' and ')}`;
+    }
     const failure = describeProbeFailure(probe);
-    if (probe.kind === 'check' && !probe.repeatsLocalCheck)
+    if (probe.kind === 'check' && !probe.repeatsLocalCheck) {
       return state === 'doubtful' ? `${failure}, but no second node can confirm that` : failure;
+    }
     if (state === 'doubtful') return `${failure}, and no client has been seen to fail`;
     return probe.kind === 'check' ? `${failure}, although it passes locally on ${probe.node}` : failure;
   });

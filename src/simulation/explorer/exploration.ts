@@ -132,8 +132,9 @@ class Exploration {
       }
       if (!this.#hasFailed) await this.#runUntil(Math.ceil(this.#schedule.endsAt) + waitedMs);
       const endedAt = this.#scene!.now();
-      while (!this.#hasFailed && this.#schedule.awaitsLiveness && this.#scene!.invariants.isWaiting(endedAt))
+      while (!this.#hasFailed && this.#schedule.awaitsLiveness && this.#scene!.invariants.isWaiting(endedAt)) {
         await this.#runUntil(Math.round(this.#lab.now()) + CHECK_INTERVAL_MS);
+      }
       if (!this.#hasFailed) await this.#recover();
     } catch (error) {
       this.#violated('crash', error instanceof Error ? (error.stack ?? error.message) : String(error));
@@ -144,8 +145,9 @@ class Exploration {
   #violated(invariant: string, text: string, kind?: 'report'): void {
     const isReport = kind === 'report';
     this.#hasFailed ||= !isReport;
-    if (this.#violations.length < (isReport ? 5 : 10))
+    if (this.#violations.length < (isReport ? 5 : 10)) {
       this.#violations.push({ invariant, at: this.#lab.now(), text, ...(isReport && { isReport }) });
+    }
   }
 
   async #setUp(): Promise<void> {
@@ -153,8 +155,9 @@ class Exploration {
     await lab.build(this.#scenario);
     if (
       this.#schedule.injections.some((injection) => injection.do === 'inflict' && injection.fault.startsWith('replay'))
-    )
+    ) {
       for (const bridge of lab.network.bridges.values()) bridge.record();
+    }
     const onViolation = this.#violated.bind(this);
     const { checkShortcuts } = this.#scenario.always;
     this.#scene = new SimulatedClusterFacts(lab, onViolation, { mild: this.#schedule.isMild, checkShortcuts });
@@ -223,8 +226,9 @@ class Exploration {
         this.#injector.openPortsByHand(core);
         await this.#injector.reinitializeArbiterDisk();
       }
-      if (CONFIRM_FENCED_AT_MS.includes(at - from))
+      if (CONFIRM_FENCED_AT_MS.includes(at - from)) {
         await this.#injector.confirmFencedManually(this.#generated.nodes.filter((name) => !core.includes(name)));
+      }
       const inForce = this.#activeScenario();
       const wrong = await findConvergenceProblems(
         this.#lab,

@@ -63,8 +63,9 @@ export class FaultInjector {
     switch (injection.do) {
       case 'ask': {
         const node = this.#resolveNames(injection.node);
-        if (this.#lab.network.daemons.get(node)!.awake)
+        if (this.#lab.network.daemons.get(node)!.awake) {
           this.ask(node, formatOperatorCommand(this.#roles.resolveRequest(injection.request)));
+        }
         return;
       }
       case 'await':
@@ -95,8 +96,9 @@ export class FaultInjector {
     const placements = this.#coordinatorState()?.record.document?.placements;
     const isStuck = (name: string): boolean =>
       placements === undefined || Object.values(placements).some(({ node }) => node === name);
-    for (const name of names)
+    for (const name of names) {
       if (!hosts.get(name)!.powered && isStuck(name)) await this.#inflict(`power-off ${name}`, UNPLUGGED_MS);
+    }
   }
 
   /**
@@ -116,9 +118,11 @@ export class FaultInjector {
    * alarm tells the operator to do.
    */
   async resetUnclean(): Promise<void> {
-    for (const [name, { node }] of this.#lab.network.daemons)
-      if (Object.values(node?.state.jobs ?? {}).some(({ isUnclean }) => isUnclean))
+    for (const [name, { node }] of this.#lab.network.daemons) {
+      if (Object.values(node?.state.jobs ?? {}).some(({ isUnclean }) => isUnclean)) {
         await this.#inflict(`power-off ${name}`, UNPLUGGED_MS);
+      }
+    }
   }
 
   /**
@@ -127,20 +131,22 @@ export class FaultInjector {
    */
   async liftBans(): Promise<void> {
     const jobs = [...this.#lab.network.daemons.values()].flatMap(({ node }) => Object.entries(node?.state.jobs ?? {}));
-    for (const name of new Set(jobs.flatMap(([name, { failure }]) => (failure === 'here' ? [name] : []))))
+    for (const name of new Set(jobs.flatMap(([name, { failure }]) => (failure === 'here' ? [name] : [])))) {
       await this.inject({
         at: this.#lab.now(),
         do: 'command',
         node: ANY_RUNNING_NODE,
         command: `package reset-failed ${name}`,
       });
+    }
   }
 
   /** Simulates `baton arbiter init --force` in the case where the manual calls for it. */
   async reinitializeArbiterDisk(): Promise<void> {
     const { network } = this.#lab;
-    if (hasUnrepairableArbiterBlock(network) && isSafeToEraseArbiter(network))
+    if (hasUnrepairableArbiterBlock(network) && isSafeToEraseArbiter(network)) {
       await this.#inflict('arbiter-forget', null);
+    }
   }
 
   /**
@@ -151,8 +157,9 @@ export class FaultInjector {
     const fences = this.#coordinatorState()?.fencing.nodes ?? {};
     for (const name of names) {
       const { does, failures, phase } = fences[name] ?? { does: 'fence', failures: 0, phase: 'done' };
-      if (this.#lab.network.hosts.get(name)!.powered || does !== 'fence' || failures === 0 || phase === 'done')
+      if (this.#lab.network.hosts.get(name)!.powered || does !== 'fence' || failures === 0 || phase === 'done') {
         continue;
+      }
       await this.inject({
         at: this.#lab.now(),
         do: 'command',

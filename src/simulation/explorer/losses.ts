@@ -62,16 +62,18 @@ function formsQuorum(kept: readonly (StoredVoterState | null)[], clusterState: C
  * while it considers the node alive.
  */
 export function isSafeToInjectDiskLoss(network: Network, node: string): boolean {
-  if (network.daemons.get(node)?.runs !== true || network.sharedDisk?.corruptBlocks.includes(node) === true)
+  if (network.daemons.get(node)?.runs !== true || network.sharedDisk?.corruptBlocks.includes(node) === true) {
     return false;
+  }
   const others = [...network.daemons.keys()].filter((name) => name !== node);
   const byArbiter = storedAtArbiter(network);
   const left = [...others.map((name) => storedAtNode(network, name)), byArbiter];
   const all = [...left, storedAtNode(network, node)];
   const newest = newestState(all.map((one) => one?.document));
   const whole = others.filter((name) => storedAtNode(network, name) !== null);
-  if (newest === null || mayBeOutvoted(network, whole, newest, arbiterAvailability(network, byArbiter !== null)))
+  if (newest === null || mayBeOutvoted(network, whole, newest, arbiterAvailability(network, byArbiter !== null))) {
     return false;
+  }
   return [all, left].every((kept) => formsQuorum(left, newestState(kept.map((one) => one?.document))));
 }
 

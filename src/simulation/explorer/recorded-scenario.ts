@@ -34,12 +34,13 @@ export function toScenario({ scenario, acts, peace, until }: RecordedScenario): 
     ...(heal !== undefined && { heal }),
     ...(ask !== undefined && { ask }),
   }));
-  if (peace)
+  if (peace) {
     steps.push({
       at: peace.at,
       exit: 0,
       expect: { within: peace.withinMs, throughout: false, peace: [...peace.core] },
     });
+  }
   // A shrunk scenario ends right after its violation, and a scenario file may have no step after its end.
   return { ...scenario, steps: steps.filter(({ at }) => at <= until), until };
 }

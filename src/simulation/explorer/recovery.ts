@@ -62,10 +62,12 @@ export function operatorRecoveryCommands(
   const commands = new Set<string>();
   for (const request of asked) {
     if (request.ask === 'cluster-halt' || request.ask === 'cluster-keep') commands.add('cluster run');
-    if ((request.ask === 'node-halt' || request.ask === 'node-remove') && core.includes(request.node))
+    if ((request.ask === 'node-halt' || request.ask === 'node-remove') && core.includes(request.node)) {
       commands.add(`node run ${request.node}`);
-    if (request.ask === 'package-halt' || request.ask === 'package-disable')
+    }
+    if (request.ask === 'package-halt' || request.ask === 'package-disable') {
       commands.add(`package enable ${request.package}`).add(`package start ${request.package}`);
+    }
   }
   // Re-enable each package that an injected program fault may have disabled. Exit code 1 disables a package, and the
   // stop command of a program that died unnoticed exits with that code.
@@ -79,19 +81,25 @@ export function operatorRecoveryCommands(
     { failover?: string; exclusive?: boolean }
   >;
   const typed = schedule.injections.flatMap((injection) => (injection.do === 'command' ? [injection.command] : []));
-  for (const name of core)
+  for (const name of core) {
     if (typed.includes(`node halt ${name}`) || typed.includes(`node remove ${name}`)) commands.add(`node run ${name}`);
+  }
   // Without a fence agent, an exclusive package waits until an operator confirms that its node is off.
-  if (schedule.survivors && Object.values(written).some(({ exclusive }) => exclusive))
+  if (schedule.survivors && Object.values(written).some(({ exclusive }) => exclusive)) {
     for (const name of generated.nodes) if (!core.includes(name)) commands.add(`node fenced ${name}`);
+  }
   // This clears the alarm `ran-twice`, which rule L14 has checked by now.
-  if (typed.includes('cluster run --force'))
-    for (const [name, { exclusive }] of Object.entries(written))
+  if (typed.includes('cluster run --force')) {
+    for (const [name, { exclusive }] of Object.entries(written)) {
       if (exclusive) commands.add(`package reset-failed ${name}`);
-  for (const [name, { failover }] of Object.entries(written))
+    }
+  }
+  for (const [name, { failover }] of Object.entries(written)) {
     if (failover === 'manual' || failover === 'never') commands.add(`package start ${name}`);
-  if (generated.scenario.cluster['fenceAgents'] !== undefined)
+  }
+  if (generated.scenario.cluster['fenceAgents'] !== undefined) {
     for (const name of core) commands.add(`node unfence ${name}`);
+  }
   return CLEANUP_AT_MS.flatMap((after) => [...commands].map((command) => ({ after, command })));
 }
 

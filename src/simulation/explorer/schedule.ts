@@ -122,8 +122,9 @@ function faultInjections(random: Random, generated: GeneratedCluster): Injection
       let at = FROM_MS - own * Math.log(1 - kindRandom.unit());
       at < until;
       at -= own * Math.log(1 - kindRandom.unit())
-    )
+    ) {
       mine.push({ at, do: 'inflict', ...draw(kindRandom, generated) });
+    }
     return mine;
   });
   const campaigns = Object.entries(MULTI_NODE_FAULT_SEQUENCES).flatMap(([name, { share, draw }]) => {

@@ -68,8 +68,9 @@ const SHARE = 0.2;
 
 /** Returns the strategy that the seed selects by default, or null if it selects none. */
 export function strategyForSeed(seed: number): string | null {
-  for (const [name, { share }] of Object.entries(STRATEGIES))
+  for (const [name, { share }] of Object.entries(STRATEGIES)) {
     if (share !== undefined && new Random(seed).stream(`has aim ${name}`).unit() < share) return name;
+  }
   const names = Object.entries(STRATEGIES).flatMap(([name, { isByNameOnly, share }]) =>
     isByNameOnly || share ? [] : name,
   );
@@ -87,7 +88,8 @@ export function strategyForSeed(seed: number): string | null {
 
 export function generateWithStrategy(name: string, seed: number): GeneratedClusterAndSchedule {
   const strategy = STRATEGIES[name];
-  if (strategy === undefined)
+  if (strategy === undefined) {
     throw new Error(`unknown strategy "${name}". Use one of: ${Object.keys(STRATEGIES).join(', ')}`);
+  }
   return strategy.draw(new Random(seed).stream(`aim ${name}`));
 }

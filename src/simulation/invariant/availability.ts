@@ -74,8 +74,9 @@ export class AvailabilityInvariant implements Invariant {
   changed(): void {
     for (const address of this.#facts.floating) {
       const isUp = this.#facts.answering(address).length > 0;
-      if (isUp !== (this.#upSince.get(address) ?? Infinity) < Infinity)
+      if (isUp !== (this.#upSince.get(address) ?? Infinity) < Infinity) {
         this.#upSince.set(address, isUp ? this.#facts.now() : Infinity);
+      }
     }
     if (this.#lab.disturbances === this.#disturbances) return;
     this.#disturbances = this.#lab.disturbances;
@@ -103,18 +104,21 @@ export class AvailabilityInvariant implements Invariant {
     const impact = classifyFaults(this.#lab.activeFaults, this.#facts);
     const core = impact === null ? [] : this.#facts.nodes.filter((name) => !impact.nodes.has(name));
     const downCounts = new Map<string, number>();
-    if (impact !== null && core.length > 0 && this.#areHealthy(core) && this.#history.mustRecover(core, impact))
+    if (impact !== null && core.length > 0 && this.#areHealthy(core) && this.#history.mustRecover(core, impact)) {
       for (const pkg of this.#facts.cluster.packages) {
         if (!this.#mustRun(pkg, core, impact) || this.#isServed(pkg, core, impact)) continue;
         const isOverdue = this.#facts.now() >= this.#dueAt(pkg, core, impact);
         downCounts.set(pkg.name, isOverdue ? (before.get(pkg.name) ?? 0) + 1 : 0);
       }
-    for (const [name, count] of downCounts)
-      if (count === FAILED_CHECKS_MAX)
+    }
+    for (const [name, count] of downCounts) {
+      if (count === FAILED_CHECKS_MAX) {
         this.#facts.violated(
           'L1',
           `package ${name} has been down or unstable for ${(this.#facts.now() - this.#disturbedAt).toFixed(0)} ms, although ${core.join(', ')} could run it`,
         );
+      }
+    }
     this.#wait(downCounts.size > 0 ? CHECK_INTERVAL_MS : this.#withinMs, downCounts);
   }
 
@@ -194,8 +198,9 @@ export class AvailabilityInvariant implements Invariant {
         this.#upSince.get(id)! <= lastCheckAt &&
         this.#facts.answering(id).some((node) => {
           if (hasHealthyNode && !actualServiceState(this.#lab, node, pkg, 'all').isOn) return false;
-          for (const { name: nic, addresses } of this.#facts.host(node).nics())
+          for (const { name: nic, addresses } of this.#facts.host(node).nics()) {
             if (deaf.has(`${node}.${nic}`) && addresses.some(({ local }) => local === address)) return false;
+          }
           return true;
         }),
     );

@@ -28,13 +28,15 @@ export class BestRouteInvariant implements Invariant {
   }
 
   changed(): void {
-    for (const address of this.#addresses)
-      for (const node of this.#facts.nodes)
+    for (const address of this.#addresses) {
+      for (const node of this.#facts.nodes) {
         this.#overdue.note(node, `${node} ${address}`, this.#isBypassed(node, address), () => {
           if (!this.#isBypassed(node, address)) return;
           const best = this.#router.bestRoute(address)?.session.node.name ?? 'no node';
           this.#facts.violated('L10', `the best route to ${address} leads to ${best}, but the active node is ${node}`);
         });
+      }
+    }
   }
 
   #isBypassed(node: string, address: string): boolean {

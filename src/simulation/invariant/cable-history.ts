@@ -28,8 +28,9 @@ export class CableHistory {
     if (this.#ignored.includes(fault.fault)) return;
     if (isInjected) return void this.#periods.push({ fault, until: now + (cableFaultDurationMs(fault) || Infinity) });
     const key = JSON.stringify(fault);
-    for (const period of this.#periods)
+    for (const period of this.#periods) {
       if (period.until > now && JSON.stringify(period.fault) === key) period.until = now;
+    }
   }
 
   /** Returns the faults that were active at any time in the last `withinMs`. */

@@ -32,17 +32,19 @@ export class HealthCheckFailoverInvariant implements Invariant {
     if (mayFollowPriorities && (!weighted.isOn || this.#facts.now() - changedAt <= knownMs)) return;
     const left = actualServiceState(this.#lab, from, pkg, 'all');
     const next = actualServiceState(this.#lab, to, pkg, 'all');
-    if (left.isOn && this.#facts.now() - Math.max(left.since, this.#facts.calmSince()) > knownMs)
+    if (left.isOn && this.#facts.now() - Math.max(left.since, this.#facts.calmSince()) > knownMs) {
       this.#facts.violated(
         'L6',
         `package ${name} left ${from} because of a health check, although its service is healthy there`,
       );
+    }
     // Packages with a required check are exempt, because they may rightly move from a node that fails it to one that
     // fails only an optional check. Rule S17 (no serving without passing required checks) covers them.
-    if (!hasRequiredCheck(pkg) && !left.isOn && !next.isOn && next.since <= left.since)
+    if (!hasRequiredCheck(pkg) && !left.isOn && !next.isOn && next.since <= left.since) {
       this.#facts.violated(
         'L6',
         `package ${name} moved to ${to} because of a health check, although its service had already failed there`,
       );
+    }
   }
 }

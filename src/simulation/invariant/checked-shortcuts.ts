@@ -22,11 +22,12 @@ export class CheckedShortcutsInvariant implements Invariant {
 
   stepping(_node: string, input: Input, machine: Node, at: Ms): void {
     this.#at = at;
-    if (!this.#twins.has(machine))
+    if (!this.#twins.has(machine)) {
       this.#twins.set(
         machine,
         new Node({ ...machine.options, cluster: machine.cluster }, at, structuredClone(machine.state)),
       );
+    }
     // Most stages leave the effects of NIC traffic to the next input on purpose.
     if (!isNicTrafficInput(input)) forgetEvaluations(this.#twins.get(machine)!.state, machine.state);
   }

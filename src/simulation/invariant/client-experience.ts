@@ -64,8 +64,9 @@ export class ClientExperience {
   /** Examines the simulation. Unless `isFull`, it looks only for addresses that no longer answer, which is much cheaper. */
   update(isFull: boolean): void {
     const now = this.#facts.now();
-    if (isFull && this.hasNewFault)
+    if (isFull && this.hasNewFault) {
       [this.#disturbances, this.#faults] = [this.#lab.disturbances, this.#lab.activeFaults];
+    }
     for (const pkg of this.packages) {
       const periods = this.#served.get(pkg.name) ?? [];
       const wasServed = periods.at(-1)?.to === Infinity;
@@ -104,8 +105,9 @@ export class ClientExperience {
     if (host === undefined || !addresses.every((address) => this.#leadsTo(host, address))) return false;
     if (pkg.checks && !actualServiceState(this.#lab, node, pkg, 'serving').isOn) return false;
     if (!this.#arePortsOpen(host, pkg)) return false;
-    if (this.#faults.some((it) => it.fault.startsWith('program-') && 'package' in it && it.package === pkg.name))
+    if (this.#faults.some((it) => it.fault.startsWith('program-') && 'package' in it && it.package === pkg.name)) {
       return false;
+    }
     const programs = programsOfPackage(this.#lab.network.daemons.get(node)!.cluster, pkg.name);
     return programs.every(
       ({ id, kind }) => kind === 'script' || host.keeper.runningPrograms(pkg.name).some((run) => run.program === id),
@@ -154,8 +156,9 @@ export class ClientExperience {
 function mayAffectClients(fault: Fault, node: string, nics: readonly (string | undefined)[]): boolean {
   if ('at' in fault && fault.at !== undefined) return fault.at.node === node && nics.includes(fault.at.nic);
   if (['ban-client', 'syn-flood', 'use-port'].includes(fault.fault)) return false;
-  if (['block-service', 'block-port', 'unbind-service', 'unbind-port', 'remove-route'].includes(fault.fault))
+  if (['block-service', 'block-port', 'unbind-service', 'unbind-port', 'remove-route'].includes(fault.fault)) {
     return 'node' in fault && fault.node === node;
+  }
   const isEverywhere = ['loss', 'corrupt', 'delay', 'router-off'].includes(fault.fault);
   return isEverywhere || 'switch' in fault || 'trunk' in fault || 'client' in fault || 'host' in fault;
 }

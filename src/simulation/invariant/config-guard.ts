@@ -102,10 +102,11 @@ export class MatchingConfigInvariant implements Invariant {
     const agrees = recent(node, nodeTimeoutMs).some((mine) =>
       theirs.some(({ digest, keys }) => digest === mine.digest && keys.some((key) => mine.keys.includes(key))),
     );
-    if (!agrees)
+    if (!agrees) {
       this.#facts.violated(
         'S12',
         `${node}, acting as ${role}, counted the vote of ${other}, which has a different cluster key or configuration`,
       );
+    }
   }
 }

@@ -37,21 +37,24 @@ export class ConfirmedChangeInvariant implements Invariant {
       const { id, revision, origin } = action.file;
       if (revision === null || revision.number <= this.#confirmed.number) continue;
       // The event `kept` is the moment at which `baton apply` reports success.
-      if (actions.some((it) => it.kind === 'journal' && it.entry.event === 'file' && it.entry.to === 'kept'))
+      if (actions.some((it) => it.kind === 'journal' && it.entry.event === 'file' && it.entry.to === 'kept')) {
         this.#confirmed = { number: revision.number, position: this.#applied.indexOf(id) };
-      else if (origin?.cause === 'own-file' && this.#isReplaced(id))
+      } else if (origin?.cause === 'own-file' && this.#isReplaced(id)) {
         this.#facts.violated('S29', `${node} made an older file revision ${revision.number}, which undid a change`);
+      }
     }
   }
 
   ended(): void {
     for (const [node, daemon] of this.#lab.network.daemons) {
       const status = daemon.status();
-      if (status === null || !this.#facts.floating.some((address) => this.#facts.answering(address).includes(node)))
+      if (status === null || !this.#facts.floating.some((address) => this.#facts.answering(address).includes(node))) {
         continue;
+      }
       const isBehind = (status.file?.number ?? 1) < this.#confirmed.number;
-      if (isBehind && !this.#isOverridden && !status.alarms.some(({ what }) => what === 'file-outdated'))
+      if (isBehind && !this.#isOverridden && !status.alarms.some(({ what }) => what === 'file-outdated')) {
         this.#facts.violated('S29', `${node} serves with an older file, and has no alarm about it`);
+      }
     }
   }
 

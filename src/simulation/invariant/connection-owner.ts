@@ -53,14 +53,16 @@ export class ConnectionOwnerInvariant implements Invariant {
     if (this.#flippedAt.size === 0 && facts.nodes.every((node) => facts.host(node).relays.length === 0)) return;
     const before = this.#flippedAt;
     this.#flippedAt = new Map();
-    for (const node of facts.nodes)
-      for (const { step, addresses } of facts.host(node).relays)
+    for (const node of facts.nodes) {
+      for (const { step, addresses } of facts.host(node).relays) {
         for (const address of addresses) {
           const key = `${node} ${address}`;
           if (step === 'forwarding') this.#flippedAt.set(key, before.get(key) ?? facts.now());
           const pkg = packageOfAddress(this.#lab, node, address);
           if (pkg?.exclusive) this.#violated(`${node} relays ${address} of the exclusive package ${pkg.name}`);
         }
+      }
+    }
   }
 
   traffic(event: TrafficEvent): void {
@@ -96,19 +98,22 @@ export class ConnectionOwnerInvariant implements Invariant {
     const isForwarding = this.#flippedAt.has(`${node} ${address}`) && !this.#facts.answering(address).includes(node);
     if (segment && (isHandedBack || !isForwarding)) this.#ownConnections.add(`${node} ${segment.connection}`);
     if (!segment && isHandedBack) this.#handedBack.set(packet.trace, node);
-    if (isNew && isForwarding)
+    if (isNew && isForwarding) {
       this.#violated(`${node} accepted new traffic for ${address} while it was forwarding that address`);
+    }
     if (this.#facts.cluster.quorum === 'none' && this.#lab.faultFreeSince() > -Infinity) return;
-    if (last?.packet === packet && last.node !== node)
+    if (last?.packet === packet && last.node !== node) {
       this.#violated(`${last.node} and ${node} both accepted one packet for ${address}`);
+    }
     if (segment === undefined) return;
     const source = this.#facts.nodes.find(
       (other) => other !== node && this.#drains(other, address, segment.connection),
     );
-    if (source !== undefined)
+    if (source !== undefined) {
       this.#violated(
         `${node} answered the connection ${segment.connection} to ${address} while ${source} could still serve it`,
       );
+    }
   }
 
   #drains(node: string, address: string, connection: string): boolean {

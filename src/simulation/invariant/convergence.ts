@@ -57,14 +57,17 @@ export async function findConvergenceProblems(
   found.push(...(await findProgramProblems(lab, statuses)));
   if (!isWhole) return found;
   for (const text of nicsNotUp(statuses)) found.push({ name: 'L3', text });
-  for (const { node, alarms } of statuses)
-    for (const { what, text } of alarms)
-      if (!LINGERING_ALARMS.includes(what))
+  for (const { node, alarms } of statuses) {
+    for (const { what, text } of alarms) {
+      if (!LINGERING_ALARMS.includes(what)) {
         found.push({
           name: 'L3',
           text: `${node} has the alarm ${what}: ${text}`,
           ...(LOSS_ALARMS.includes(what) && { isLossAlarm: true }),
         });
+      }
+    }
+  }
   return found;
 }
 
@@ -106,16 +109,19 @@ async function findProgramProblems(
   statuses: readonly NodeStatus[],
 ): Promise<ConvergenceProblem[]> {
   const found: ConvergenceProblem[] = [];
-  for (const { node, packages } of statuses)
+  for (const { node, packages } of statuses) {
     for (const { name, state, node: holder, programs } of packages) {
       if (programs === undefined) continue;
       const living = await lab.programs(node, name);
       const isHere = holder === node && state === 'running';
-      if (!isHere && living > 0)
+      if (!isHere && living > 0) {
         found.push({ name: 'L7', text: `package ${name} has left processes behind on ${node}` });
-      if (isHere && living < programs.filter(({ kind }) => kind !== 'script').length)
+      }
+      if (isHere && living < programs.filter(({ kind }) => kind !== 'script').length) {
         found.push({ name: 'L1', text: `only ${living} programs of package ${name} are running on ${node}` });
+      }
     }
+  }
   return found;
 }
 
@@ -129,9 +135,11 @@ async function guestsCutOff(
   for (const [guest, { gateway }] of Object.entries(scenario.topology.clients)) {
     if (gateway === undefined || !core.some((node) => hasAddress(scenario, node, gateway))) continue;
     const family = ipFamily(gateway);
-    for (const { address } of floatingAddresses(scenario))
-      if (ipFamily(address) === family && lab.currentOwner(address) !== null && !(await lab.reaches(guest, address)))
+    for (const { address } of floatingAddresses(scenario)) {
+      if (ipFamily(address) === family && lab.currentOwner(address) !== null && !(await lab.reaches(guest, address))) {
         wrong.push(`${guest}, which is behind the gateway ${gateway}, cannot reach ${address}`);
+      }
+    }
   }
   return wrong;
 }
@@ -173,16 +181,20 @@ function disagreements(statuses: readonly NodeStatus[], core: readonly string[])
   const wrong: string[] = [];
   const differ = (what: string, of: (status: NodeStatus) => unknown): void => {
     const values = statuses.map((status) => `${status.node} ${String(of(status))}`);
-    if (new Set(statuses.map((status) => String(of(status)))).size > 1)
+    if (new Set(statuses.map((status) => String(of(status)))).size > 1) {
       wrong.push(`the nodes disagree about the ${what}: ${values.join(', ')}`);
+    }
   };
   differ('coordinator', (status) => status.membership?.coordinator ?? 'none');
   differ('configuration revision', (status) => status.file?.id);
   differ('cluster state version', (status) => status.membership?.version);
-  for (const { node, peers } of statuses)
-    for (const peer of peers)
-      if (core.includes(peer.node) && peer.health !== 'alive')
+  for (const { node, peers } of statuses) {
+    for (const peer of peers) {
+      if (core.includes(peer.node) && peer.health !== 'alive') {
         wrong.push(`${node} reports ${peer.node} as ${peer.health}`);
+      }
+    }
+  }
   return wrong;
 }
 
@@ -191,14 +203,16 @@ function stuck(statuses: readonly NodeStatus[]): string[] {
   const wrong: string[] = [];
   for (const { node, membership, file } of statuses) {
     // A node is `outdated` until one with the newer file returns. Rule L3 fails if such a node is among the survivors.
-    if (file && file.state !== 'settled' && file.state !== 'outdated')
+    if (file && file.state !== 'settled' && file.state !== 'outdated') {
       wrong.push(`revision ${file.number} is still in the state "${file.state}" on ${node}`);
+    }
     if (membership?.previousVoters !== undefined) wrong.push(`${node} has not finished changing the set of voters`);
     // A node that was removed from the voters and runs again need not be a voter yet. Rule V1 adds it only once a third
     // node is there, because with two voters both would be required for a quorum.
     const isSecond = statuses.length === 2 && membership?.voters.length === 1;
-    if (membership?.hasVote === false && !isSecond)
+    if (membership?.hasVote === false && !isSecond) {
       wrong.push(`${node} is not a voter (the voters are ${membership.voters.join(', ')})`);
+    }
     // Test for false explicitly, because a cluster without packages does not use a quorum and reports no value.
     if (membership?.quorum === false) wrong.push(`${node} has no quorum: ${membership.waiting ?? ''}`);
   }

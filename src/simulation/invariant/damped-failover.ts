@@ -44,9 +44,11 @@ export class FailoverBackOffInvariant implements Invariant {
   }
 
   stepping(node: string, _: Input, { state }: Node): void {
-    for (const [name, series] of this.#series)
-      if (series.mayBeCalledOff && series.node === node)
+    for (const [name, series] of this.#series) {
+      if (series.mayBeCalledOff && series.node === node) {
         series.mayBeCalledOff = sourceNodeOfRevertibleMove(state.membership, name) !== null;
+      }
+    }
   }
 
   journalled(entry: NodeEvent, machine: Node): void {
@@ -69,11 +71,12 @@ export class FailoverBackOffInvariant implements Invariant {
     if (before?.reign === reign && before.kind === kind) {
       const afterMs = now - before.lastAt;
       const dueMs = backOffMs(pkg, before.count);
-      if (afterMs < SLACK * dueMs && !before.mayBeCalledOff)
+      if (afterMs < SLACK * dueMs && !before.mayBeCalledOff) {
         this.#facts.violated(
           'L6',
           `package ${name} failed over (${cause}) only ${afterMs.toFixed(0)} ms after attempt ${before.count}, although the back-off is ${dueMs} ms`,
         );
+      }
       if (afterMs < SLACK * Math.min(pkg.movesWindowMs, dueMs + LONGEST_BACK_OFF_MS)) count += before.count;
     }
     this.#series.set(name, { reign, node, kind, count, lastAt: now, mayBeCalledOff: true });

@@ -49,8 +49,9 @@ export class MonotonicEpochInvariant implements Invariant {
     if (event === 'formed' && cause === 'forced') {
       this.#forcedVersion = version;
       // A force discards the history of an earlier force that the node has missed.
-      for (const [it, epoch] of this.#newest)
+      for (const [it, epoch] of this.#newest) {
         if (isAfterForce(epoch, clusterState!.placements[it]?.epoch ?? epoch)) this.#newest.delete(it);
+      }
     }
     if (event !== 'package' || this.#facts.cluster.quorum === 'none') return;
     const { state, epoch } = machine.state.jobs[name] ?? { state: 'halted', epoch: null };
@@ -60,19 +61,23 @@ export class MonotonicEpochInvariant implements Invariant {
     // A recording that begins mid-run lacks the start to which this stop belongs.
     if (server === undefined && to === 'halting') return;
     if (server === node && (to !== 'starting' || this.#fenced.mayHoldOldLease(node))) return;
-    if (server !== undefined && server !== node)
+    if (server !== undefined && server !== node) {
       this.#facts.violated(
         'S4',
         `${node} started a package under the coordinator's assignment ${key}, which ${server} had already used`,
       );
+    }
     this.#served.set(key, node);
     const newest = this.#newest.get(name);
-    if (newest && compareVersions(epoch, newest) < 0)
+    if (newest && compareVersions(epoch, newest) < 0) {
       this.#facts.violated(
         'S4',
         `${node} started a package under the outdated assignment ${key}, although the newer assignment ${formatStateVersion(newest)} had already been used`,
       );
+    }
     // The epochs of a second quorum are discarded when it meets the forced nodes, so they outdate nothing.
-    else if (!isAfterForce(this.#forcedVersion, version)) this.#newest.set(name, epoch);
+    else if (!isAfterForce(this.#forcedVersion, version)) {
+      this.#newest.set(name, epoch);
+    }
   }
 }

@@ -57,16 +57,18 @@ export class FencedAfterSilenceInvariant implements Invariant {
     const link = this.#links.get(key) ?? { firstAt: now, firstReplyAt: Infinity, lastAt: now, steadyAt: now };
     const back = this.#links.get(`${node} ${sent.from}`);
     if (back !== undefined && sent.at >= back.firstAt) link.firstReplyAt = Math.min(link.firstReplyAt, now);
-    if (back !== undefined && sent.at >= back.firstReplyAt)
+    if (back !== undefined && sent.at >= back.firstReplyAt) {
       this.#heard.set(key, Math.max(sent.at, this.#heard.get(key) ?? -Infinity));
+    }
     if (now - link.lastAt > (0.5 + TOLERANCE) * cluster.timing.nodeTimeoutMs) link.steadyAt = now;
     link.lastAt = now;
     this.#links.set(key, link);
   }
 
   stepped(node: string, { kind }: Input, actions: readonly Action[], machine: Node): void {
-    if (kind === 'started' || kind === 'keys-read' || kind === 'file-taken')
+    if (kind === 'started' || kind === 'keys-read' || kind === 'file-taken') {
       this.#configs.set(node, `${machine.cluster.digest} ${machine.keys.join()}`);
+    }
     for (const action of actions) {
       if (action.kind === 'send-datagram') this.#sent.set(action.bytes, { from: node, at: this.#facts.now() });
       if (action.kind !== 'run-agent' || action.environment['BATON_ACTION'] === 'on') continue;
@@ -84,8 +86,9 @@ export class FencedAfterSilenceInvariant implements Invariant {
     // With `quorum: none`, a node renews its own lease. A longer lease, as in maintenance mode, is not renewed at all.
     const { leaseLeftMs } = this.#facts.host(target);
     const hasQuorum = cluster.quorum !== 'none' && this.#facts.cluster.quorum !== 'none';
-    if (hasQuorum && leaseLeftMs > 0 && leaseLeftMs <= nodeTimeoutMs)
+    if (hasQuorum && leaseLeftMs > 0 && leaseLeftMs <= nodeTimeoutMs) {
       return `${leaseLeftMs.toFixed(0)} ms of its lease were left`;
+    }
     const heardAt = this.#heard.get(`${target} ${node}`) ?? -Infinity;
     if (heardAt <= from || this.#configs.get(node) !== this.#configs.get(target)) return null;
     // A daemon that was paused cannot have seen the gaps.

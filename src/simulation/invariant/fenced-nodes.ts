@@ -49,8 +49,9 @@ export class FencedNodeTracker {
     const target = fenceTarget(action);
     if (target === null) return;
     this.#leasesEnd.delete(target);
-    if (action.environment['BATON_ACTION'] !== 'on' && !HEURISTICS_AGENT.test(action.command[0]!))
+    if (action.environment['BATON_ACTION'] !== 'on' && !HEURISTICS_AGENT.test(action.command[0]!)) {
       this.#running.set(`${node} ${action.id}`, { target, begunAt: this.#facts.now() });
+    }
   }
 
   #exited(key: string, outcome: Extract<Input, { kind: 'agent-exited' }>['outcome']): void {

@@ -85,28 +85,34 @@ export class ForcedQuorumInvariant implements Invariant {
   }
 
   journalled({ event, node, cause }: NodeEvent): void {
-    if (event === 'alarm-raised' && cause === 'ran-twice' && this.#wasForced && this.#reunitedBy === null)
+    if (event === 'alarm-raised' && cause === 'ran-twice' && this.#wasForced && this.#reunitedBy === null) {
       this.#facts.violated('L14', `${node} raised the alarm ran-twice, although there never was a second quorum`);
+    }
   }
 
   #sample(force: ForcedQuorum | null): void {
     const { cluster, nodes } = this.#facts;
     const now = this.#facts.now();
-    if (force !== null && this.#mayHaveSecondQuorum(force))
+    if (force !== null && this.#mayHaveSecondQuorum(force)) {
       this.#reunitedBy = now + REUNION_TIMEOUTS * cluster.timing.nodeTimeoutMs;
+    }
     if (this.#reunitedBy === null) return;
-    if (force !== null && this.#areApart(force) && this.#doBothServe(force))
+    if (force !== null && this.#areApart(force) && this.#doBothServe(force)) {
       this.#overlapEndsBy = now + SAMPLE_EVERY_MS + cluster.timing.nodeTimeoutMs;
+    }
     const { daemons } = this.#lab.network;
-    for (const { name } of this.#exclusive)
+    for (const { name } of this.#exclusive) {
       if (nodes.filter((node) => this.#runs(node, name)).length > 1) this.#ranTwice.add(name);
+    }
     if (now < this.#reunitedBy) return;
-    for (const name of this.#ranTwice)
+    for (const name of this.#ranTwice) {
       for (const node of nodes) {
         const alarms = daemons.get(node)!.status()?.alarms;
-        if (alarms?.some(({ what }) => what === 'ran-twice') === false)
+        if (alarms?.some(({ what }) => what === 'ran-twice') === false) {
           this.#facts.violated('L14', `package ${name} ran on two nodes at once, and ${node} has no alarm ran-twice`);
+        }
       }
+    }
     this.#ranTwice.clear();
   }
 

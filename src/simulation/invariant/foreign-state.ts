@@ -49,16 +49,19 @@ class ManagedScope {
     const nics = 'route' in step ? (step.route.nextHops ?? [step.route]).map(({ nic }) => nic) : [step.nic];
     const isCleaning = step.do.startsWith('delete-') || (step.do === 'set-sysctl' && !this.nics.has(step.nic));
     if (isCleaning && nics.every((nic) => this.#left.has(nic))) return null;
-    if (!nics.some((nic) => this.nics.has(nic) || this.macvlans.has(nic)))
+    if (!nics.some((nic) => this.nics.has(nic) || this.macvlans.has(nic))) {
       return `baton does not manage ${nics.join(' and ')}`;
+    }
     const [nic] = nics as [string];
     if (this.macvlans.has(nic)) return null;
-    if (step.do === 'set-sysctl' && !SETTINGS.includes(step.name.replace(`/${nic}/`, '/*/')))
+    if (step.do === 'set-sysctl' && !SETTINGS.includes(step.name.replace(`/${nic}/`, '/*/'))) {
       return 'baton does not manage that sysctl';
+    }
     if (step.do === 'set-mac' && !this.followers.has(nic)) return `the MAC address of ${nic} is not configured to move`;
     if (step.do === 'set-link') return step.up ? null : `baton must not set ${nic} down`;
-    if (step.do === 'delete-macvlan' || step.do === 'add-macvlan')
+    if (step.do === 'delete-macvlan' || step.do === 'add-macvlan') {
       return `${nic} is not one of baton's macvlan devices`;
+    }
     return null;
   }
 }
@@ -112,8 +115,9 @@ export class UnownedStateUntouchedInvariant implements Invariant {
 
   stepping(node: string, input: Input, machine: Node): void {
     if (input.kind === 'stop-asked' && input.how === 'stop') this.#stopping.add(node);
-    if (input.kind === 'file-taken')
+    if (input.kind === 'file-taken') {
       this.#scopes.set(node, new ManagedScope(input.cluster, node, this.#scopes.get(node)));
+    }
     if (input.kind !== 'started') return;
     this.#stopping.delete(node);
     const scope = new ManagedScope(machine.cluster, node, this.#scopes.get(node));
@@ -154,36 +158,43 @@ export class UnownedStateUntouchedInvariant implements Invariant {
   }
 
   stepped(node: string, _input: Input, actions: readonly Action[]): void {
-    for (const action of actions)
-      if (action.kind === 'change-host')
+    for (const action of actions) {
+      if (action.kind === 'change-host') {
         for (const step of action.steps) this.#orderedUnder.set(step, this.#scopes.get(node));
-    if (actions.some((action) => action.kind === 'exit' && action.code === 0) && this.#stopping.has(node))
+      }
+    }
+    if (actions.some((action) => action.kind === 'exit' && action.code === 0) && this.#stopping.has(node)) {
       this.#left(node);
+    }
   }
 
   #checkForeignAddresses(node: string): void {
     const scope = this.#scopes.get(node);
     if (scope === undefined) return;
     const there = new Set<string>();
-    for (const { addresses } of this.#facts.host(node).nics())
-      for (const address of addresses)
+    for (const { addresses } of this.#facts.host(node).nics()) {
+      for (const address of addresses) {
         if (isForeign(address, scope)) there.add(`${address.local}/${address.prefixLength}`);
+      }
+    }
     const known = this.#foreign.get(node) ?? there;
     const lost = this.#lost.get(node) ?? new Set<string>();
     const changedByWorker = this.#changedByWorker.delete(node);
     // An address stops being foreign when a new configuration lists it.
-    for (const address of known)
+    for (const address of known) {
       if (!there.has(address) && changedByWorker && !scope.ours.has(address.split('/')[0]!)) lost.add(address);
+    }
     for (const address of lost) if (there.has(address)) lost.delete(address);
     this.#lost.set(node, lost);
     this.#foreign.set(node, new Set([...there, ...lost]));
-    for (const address of known)
+    for (const address of known) {
       this.#overdue.note(node, `${node} ${address}`, lost.has(address), () =>
         this.#facts.violated(
           'S6',
           `a change by baton removed ${address} from ${node}, although baton does not manage that address`,
         ),
       );
+    }
   }
 
   /** Checks what a stopping daemon leaves behind. Its netlink worker has finished all work by the time it exits. */
@@ -198,16 +209,19 @@ export class UnownedStateUntouchedInvariant implements Invariant {
     const allHome = nets.every(({ primary, addresses }) => addresses.every(({ address }) => isHome(primary, address)));
     for (const [name, addresses] of on) {
       const mayKeep = !allHome || nets.some(({ primary }) => primary === name);
-      for (const { local, protocol } of addresses)
-        if (protocol === BATON_ADDRESS_PROTOCOL && (scope.floating.has(local) || !mayKeep))
+      for (const { local, protocol } of addresses) {
+        if (protocol === BATON_ADDRESS_PROTOCOL && (scope.floating.has(local) || !mayKeep)) {
           this.#facts.violated('S6', `${node} stopped and left ${local} on ${name}`);
+        }
+      }
     }
     if (!allHome) return;
     for (const name of this.#set.get(node) ?? []) {
       const found = this.#found.get(node)?.get(name);
       const now = host.setting(name);
-      if (found !== undefined && now !== undefined && now !== found)
+      if (found !== undefined && now !== undefined && now !== found) {
         this.#facts.violated('S6', `${node} stopped and left ${name} set to ${now} instead of restoring ${found}`);
+      }
     }
   }
 }

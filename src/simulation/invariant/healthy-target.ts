@@ -34,18 +34,21 @@ export class HealthyTargetInvariant implements Invariant {
   }
 
   changed(touched: ReadonlySet<string>): void {
-    for (const node of touched)
+    for (const node of touched) {
       for (const { name, admin, carrier } of this.#facts.host(node).nics()) {
         const key = `${node}.${name}`;
         const lit = admin && carrier;
         if (this.#carrier.get(key)?.lit !== lit) this.#carrier.set(key, { lit, since: this.#facts.now() });
       }
+    }
   }
 
   stepping(node: string, input: Input): void {
-    if (input.kind === 'started' || (input.kind === 'persisted' && !input.failed)) this.#storesNothing.delete(node);
-    else if (input.kind === 'persisted' && input.id !== TEST_WRITE_ID && !this.#storesNothing.has(node))
+    if (input.kind === 'started' || (input.kind === 'persisted' && !input.failed)) {
+      this.#storesNothing.delete(node);
+    } else if (input.kind === 'persisted' && input.id !== TEST_WRITE_ID && !this.#storesNothing.has(node)) {
       this.#storesNothing.set(node, this.#facts.now());
+    }
   }
 
   journalled({ event, node, net = '', from, to = '', cause, package: name = '' }: NodeEvent, { cluster }: Node): void {
@@ -56,8 +59,9 @@ export class HealthyTargetInvariant implements Invariant {
       this.#checkNicFailover(cluster, node, net, to, cause);
     }
     if (event === 'placed' && from !== to) this.#checkPlacement(cluster, name, to);
-    if (event === 'placed' && cause === 'failback' && this.#facts.nodes.includes(to))
+    if (event === 'placed' && cause === 'failback' && this.#facts.nodes.includes(to)) {
       this.#checkFailback(cluster, name, to);
+    }
   }
 
   #checkNicFailover({ nets, timing }: Cluster, node: string, net: string, to: string, cause: string | undefined): void {
@@ -66,14 +70,16 @@ export class HealthyTargetInvariant implements Invariant {
     const forMs = this.#facts.now() - known.since;
     const where = `${node} moved the addresses of network ${net} to ${to}`;
     const unseenMs = Math.min(forMs, this.#facts.now() - this.#facts.host(node).awakeSince);
-    if (!known.lit && unseenMs > 2 * timing.carrierPollMs + SEEN_WITHIN_MS)
+    if (!known.lit && unseenMs > 2 * timing.carrierPollMs + SEEN_WITHIN_MS) {
       this.#facts.violated('L6', `${where}, which had had no carrier for ${forMs.toFixed(0)} ms`);
+    }
     const delayMs = nets.find((candidate) => candidate.name === net)?.upDelayMs ?? 0;
-    if (known.lit && cause === 'switch-back' && forMs < SLACK * delayMs)
+    if (known.lit && cause === 'switch-back' && forMs < SLACK * delayMs) {
       this.#facts.violated(
         'L6',
         `${where}, the primary interface, which had had a carrier for only ${forMs.toFixed(0)} ms`,
       );
+    }
   }
 
   /**
@@ -82,11 +88,12 @@ export class HealthyTargetInvariant implements Invariant {
    */
   #checkPlacement({ timing }: Cluster, name: string, to: string): void {
     const forMs = this.#facts.now() - (this.#storesNothing.get(to) ?? Infinity);
-    if (forMs > timing.nodeTimeoutMs)
+    if (forMs > timing.nodeTimeoutMs) {
       this.#facts.violated(
         'L6',
         `package ${name} was placed on ${to}, which had been unable to write its state for ${forMs.toFixed(0)} ms`,
       );
+    }
   }
 
   #checkFailback({ timing, packages }: Cluster, name: string, to: string): void {
@@ -96,10 +103,11 @@ export class HealthyTargetInvariant implements Invariant {
     const { failbackDelayMs = FAILBACK_HEALTHY_TIMEOUTS * timing.nodeTimeoutMs } = packages.find(
       (it) => it.name === name,
     )!;
-    if (healthyMs < SLACK * failbackDelayMs)
+    if (healthyMs < SLACK * failbackDelayMs) {
       this.#facts.violated(
         'L6',
         `package ${name} failed back to ${to}, which had been healthy for only ${healthyMs.toFixed(0)} ms`,
       );
+    }
   }
 }

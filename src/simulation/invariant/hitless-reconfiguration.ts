@@ -47,7 +47,7 @@ export class HitlessReconfigurationInvariant implements Invariant {
       const isAlike = isDeepEqual(findFloatingAddress(input.cluster, address), was);
       const isSettled = (this.#placedAt.get(was.package) ?? -Infinity) < now - forMs;
       const mayStay = input.cluster.packages.some(({ name, nodes }) => name === was.package && nodes.includes(node));
-      if (isAlike && isSettled && mayStay && this.#facts.answering(address).includes(node))
+      if (isAlike && isSettled && mayStay && this.#facts.answering(address).includes(node)) {
         this.#watched.set(address, {
           node,
           package: was.package,
@@ -55,6 +55,7 @@ export class HitlessReconfigurationInvariant implements Invariant {
           calmSince,
           until: now + forMs,
         });
+      }
     }
   }
 

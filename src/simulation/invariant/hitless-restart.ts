@@ -55,8 +55,9 @@ export class HitlessRestartInvariant implements Invariant {
   stepping(node: string, input: Input, machine: Node): void {
     if (input.kind === 'program-changed') this.#excuse(node, input.run);
     // A new configuration file may remove any address from the node.
-    if (input.kind === 'file-taken')
+    if (input.kind === 'file-taken') {
       for (const address of this.#facts.floating) this.#kept.delete(`${node} ${address}`);
+    }
     if (input.kind !== 'started') return this.#excuseHalts(node, machine);
     const host = this.#facts.host(node);
     for (const address of this.#facts.floating) {
@@ -81,20 +82,24 @@ export class HitlessRestartInvariant implements Invariant {
 
   stepped(node: string, _input: Input, actions: readonly Action[]): void {
     if (this.#kept.size === 0) return;
-    for (const [key, kept] of this.#kept)
-      if (key.startsWith(`${node} `))
+    for (const [key, kept] of this.#kept) {
+      if (key.startsWith(`${node} `)) {
         kept.precedesOwnAddress = this.#precedesOwnAddress(node, kept.floating.prefix.address);
+      }
+    }
     for (const action of actions) {
       if (action.kind !== 'run-program' || action.run.does === 'monitor') continue;
-      for (const { prefix } of floatingAddressesOfPackage(this.#facts.cluster, action.run.package))
+      for (const { prefix } of floatingAddressesOfPackage(this.#facts.cluster, action.run.package)) {
         this.#end(node, prefix.address, `ran the ${action.run.does} command of ${action.run.name}`, () => true);
+      }
     }
   }
 
   /** Stops checking a package when one of its programs changes state for a reason other than the restart. */
   #excuse(node: string, run: ProgramRun): void {
-    for (const [key, { floating }] of this.#kept)
+    for (const [key, { floating }] of this.#kept) {
       if (floating.package === run.package && key.startsWith(`${node} `)) this.#kept.delete(key);
+    }
   }
 
   /**
@@ -134,18 +139,20 @@ export class HitlessRestartInvariant implements Invariant {
     for (const [key, kept] of this.#kept) {
       if (kept.floating.package !== name || !key.startsWith(`${node} `)) continue;
       this.#kept.delete(key);
-      if (this.#facts.now() < kept.endsAt && cause !== 'adopted')
+      if (this.#facts.now() < kept.endsAt && cause !== 'adopted') {
         this.#facts.violated(
           'S13',
           `${node} started package ${name} again (${cause}) instead of adopting it, although its lease was still valid`,
         );
+      }
     }
   }
 
   #releaseMovedPackages(placed: Readonly<Record<string, string>>): void {
     Object.assign(this.#placed, placed);
-    for (const [key, { floating }] of this.#kept)
+    for (const [key, { floating }] of this.#kept) {
       if (isToLeave(key.split(' ')[0]!, placed[floating.package])) this.#kept.delete(key);
+    }
   }
 
   /**
@@ -175,8 +182,9 @@ export class HitlessRestartInvariant implements Invariant {
   }
 
   #owns(node: string, address: string, isOurs: (address: Address) => boolean = () => true): boolean {
-    for (const { addresses } of this.#facts.host(node).nics())
+    for (const { addresses } of this.#facts.host(node).nics()) {
       if (addresses.some((one) => one.local === address && isOurs(one))) return true;
+    }
     return false;
   }
 

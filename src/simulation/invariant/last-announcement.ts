@@ -34,22 +34,25 @@ export class OwnerAnnouncesLastInvariant implements Invariant {
     // from its NIC.
     const { leaseLeftMs } = facts.host(name);
     const hasJustClosed = leaseLeftMs <= 0 && leaseLeftMs > -facts.cluster.timing.renewLateMaxMs - ROUNDING_MS;
-    if (!facts.host(name).lets(address) && !hasJustClosed)
+    if (!facts.host(name).lets(address) && !hasJustClosed) {
       facts.violated('S9', `${name} announced ${address} without a lease`);
+    }
     if (facts.cluster.quorum === 'none') return;
     const otherOwner = facts.answering(address).find((other) => other !== name && facts.host(other).gateStands);
-    if (otherOwner !== undefined)
+    if (otherOwner !== undefined) {
       facts.violated('S9', `${name} announced ${address} while ${otherOwner} was answering for it`);
+    }
   }
 
   ended(): void {
     for (const [address, name] of this.#last) {
       const [holder] = this.#facts.answering(address);
-      if (holder !== undefined && holder !== name)
+      if (holder !== undefined && holder !== name) {
         this.#facts.violated(
           'S9',
           `the last announcement of ${address} came from ${name}, but the active node is ${holder}`,
         );
+      }
     }
   }
 }

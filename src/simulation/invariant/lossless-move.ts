@@ -53,13 +53,15 @@ export class LosslessMoveInvariant implements Invariant {
 
   changed(): void {
     const facts = this.#facts;
-    for (const node of facts.nodes)
-      for (const { step, addresses } of facts.host(node).relays)
+    for (const node of facts.nodes) {
+      for (const { step, addresses } of facts.host(node).relays) {
         for (const address of addresses) {
           const known = this.#moves.get(address);
           const move = known?.endedAt === Infinity ? known : this.#begin(node, address);
           if (step === 'forwarding' && !move.hasFlipped) this.#flip(address, move);
         }
+      }
+    }
     for (const [address, move] of this.#moves) {
       if (move.endedAt !== Infinity) continue;
       const isRelayed = (node: string): boolean => facts.host(node).relays.some((it) => it.addresses.includes(address));
@@ -90,11 +92,13 @@ export class LosslessMoveInvariant implements Invariant {
     const at = event.kind === 'lost' ? event.sentAt : now;
     if (at < move.since || at > move.endedAt + ANSWER_TIMEOUT_MS) return;
     const when = `${(at - move.since).toFixed(1)} ms after the relayed move of package ${move.package} began`;
-    if (event.kind === 'lost') this.#violated(move, `a packet that was sent to ${event.address} ${when} was lost`);
-    else if (move.drainMs !== undefined) {
+    if (event.kind === 'lost') {
+      this.#violated(move, `a packet that was sent to ${event.address} ${when} was lost`);
+    } else if (move.drainMs !== undefined) {
       const isDue = this.#mayEndDrainsEarly || now >= move.since + move.drainMs * (1 - MAX_CLOCK_RATE_ERROR);
-      if (event.server === move.source ? !isDue : event.openedAt >= move.since)
+      if (event.server === move.source ? !isDue : event.openedAt >= move.since) {
         this.#violated(move, `the connection ${event.connection} to ${event.server} was reset ${when}`);
+      }
     }
   }
 
@@ -133,11 +137,12 @@ export class LosslessMoveInvariant implements Invariant {
       const left = sessions.find(
         (it) => it.address === address && it.server !== null && it.server.name === move.source,
       );
-      if (left !== undefined)
+      if (left !== undefined) {
         this.#violated(
           move,
           `the connection ${left.connection} to ${move.source} is still open ${RESET_WITHIN_MS} ms after the drain deadline of package ${move.package}`,
         );
+      }
     });
   }
 

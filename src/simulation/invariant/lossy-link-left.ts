@@ -67,8 +67,9 @@ export class LossyLinkLeftInvariant implements Invariant {
   #obligationOf(fault: LossFault): Obligation | null {
     const { cluster } = this.#facts;
     const { at, percent, forMs } = fault;
-    if (at === undefined || forMs !== undefined || percent < LOSS_PERCENT.min || percent > LOSS_PERCENT.max)
+    if (at === undefined || forMs !== undefined || percent < LOSS_PERCENT.min || percent > LOSS_PERCENT.max) {
       return null;
+    }
     const own = cluster.nodes.find(({ name }) => name === at.node)?.nets.find(({ primary }) => primary === at.nic);
     const net = cluster.nets.find(({ name }) => name === own?.net);
     if (own === undefined || net === undefined || net.quality !== undefined || net.mac === 'follow') return null;

@@ -40,14 +40,17 @@ export class NoFalseBlameInvariant implements Invariant {
       event === 'nic-health' &&
       BLAMING_VERDICTS.includes(to) &&
       !this.#mayBeBlamed({ node, nic }, nicsOn(cluster, net))
-    )
+    ) {
       this.#facts.violated('S26', `${node} blamed ${nic} (${to}), although its cable is healthy`, 'report');
-    if (event === 'switch-started' && QUALITY_CAUSES.includes(cause) && !this.#mayBeLeft({ node, nic: from }))
+    }
+    if (event === 'switch-started' && QUALITY_CAUSES.includes(cause) && !this.#mayBeLeft({ node, nic: from })) {
       this.#facts.violated('S26', `${node} left ${from} because of loss, although that interface is healthy`);
+    }
     if (event !== 'placed' || cause !== 'lossy-link') return;
     const nics = cluster.nets.flatMap((it) => nicsOn(cluster, it.name)).filter((it) => it.node === from);
-    if (!nics.some((it) => this.#mayBeLeft(it)))
+    if (!nics.some((it) => this.#mayBeLeft(it))) {
       this.#facts.violated('S26', `package ${name} left ${from} because of loss, although its interfaces are healthy`);
+    }
   }
 
   #faultsOnCableOf(at: NodeNic): Fault[] {

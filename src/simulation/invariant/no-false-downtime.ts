@@ -59,8 +59,9 @@ export class NoFalseDowntimeInvariant implements Invariant {
     if (event !== 'placed' || (cause !== 'probe-failed' && cause !== 'moved-back')) return;
     const pkg = this.#clients.packages.find((it) => it.name === name);
     const now = this.#facts.now();
-    if (pkg && this.#wasServed(pkg, now, now))
+    if (pkg && this.#wasServed(pkg, now, now)) {
       this.#violated(`${node} moved package ${name} as unreachable (${cause})`);
+    }
   }
 
   stepping(node: string, _input: Input, machine: Node, at: Ms): void {
@@ -77,8 +78,9 @@ export class NoFalseDowntimeInvariant implements Invariant {
     const { logger, at, runs } = this.#daemons.get(node)!;
     const run = runs.at(-1)!;
     run.to = this.#facts.now();
-    for (const entry of logger.observeStep(at, input, actions))
+    for (const entry of logger.observeStep(at, input, actions)) {
       run.lines.push({ ...entry, at: run.to, node, time: '' });
+    }
   }
 
   ended(): void {
@@ -91,7 +93,7 @@ export class NoFalseDowntimeInvariant implements Invariant {
       }));
       // As in `baton report`, the record of the active node can refute an outage that only a cut-off node saw.
       const outages = views.length === 0 ? [] : mergeViews(views).filter(({ kind }) => kind === 'out');
-      for (const { node, intervals } of views)
+      for (const { node, intervals } of views) {
         for (const [i, { kind, from, to, marks }] of intervals.entries()) {
           const isReported = kind === 'out' && outages.some((it) => it.from < to && it.to > from);
           // An outage counts from a stop command or a last heartbeat, and its observer may stop before clients notice it.
@@ -102,6 +104,7 @@ export class NoFalseDowntimeInvariant implements Invariant {
           const causes = [...new Set(marks.map(({ cause }) => cause))].join(', ');
           this.#violated(`${node} reports that package ${pkg.name} was down for ${outage} (${causes})`, 'report');
         }
+      }
     }
   }
 

@@ -36,12 +36,15 @@ export class NoFalseFailoverInvariant implements Invariant {
 
   journalled({ event, node, package: placed, to, cause, peer = '' }: NodeEvent): void {
     if (!this.#armed) return;
-    if (event === 'peer-health' && to === 'lost' && this.#isAwake(peer))
+    if (event === 'peer-health' && to === 'lost' && this.#isAwake(peer)) {
       this.#facts.violated('S10', `${node} declared ${peer} offline, although ${peer} was running`);
-    if (event === 'placed' && UNWANTED.includes(cause))
+    }
+    if (event === 'placed' && UNWANTED.includes(cause)) {
       this.#facts.violated('S10', `${node} needlessly placed package ${placed} on ${to ?? 'no node'} (${cause})`);
-    if (event === 'switch-started')
+    }
+    if (event === 'switch-started') {
       this.#facts.violated('S10', `${node} needlessly moved its addresses to ${to ?? '?'} (${cause})`);
+    }
   }
 
   #isAwake(node: string): boolean {

@@ -40,11 +40,12 @@ export class NoFlappingInvariant implements Invariant {
     if (limits === undefined) return;
     const { flapMax, flapWindowMs } = limits;
     const times = this.#count(`${node} ${net}`, flapWindowMs);
-    if (times > flapMax)
+    if (times > flapMax) {
       this.#facts.violated(
         'L6',
         `network ${net} on ${node} failed back ${times} times within ${seconds(flapWindowMs)} s, but flapMax is ${flapMax}`,
       );
+    }
   }
 
   /** A package that is away from its first node may yet fail back, and only then is that move judged. */
@@ -69,11 +70,12 @@ export class NoFlappingInvariant implements Invariant {
     if (from === to || (cause !== 'failback' && !isFailover(entry))) return;
     const { movesMax, movesWindowMs } = limits;
     const before = this.#count(key, SLACK * movesWindowMs) - 1;
-    if (cause === 'failback' && before >= movesMax)
+    if (cause === 'failback' && before >= movesMax) {
       this.#facts.violated(
         'L6',
         `package ${name} failed back after ${before} moves within ${seconds(movesWindowMs)} s, but movesMax is ${movesMax}`,
       );
+    }
   }
 
   /** Records an occurrence, and returns how many there were within that time. */

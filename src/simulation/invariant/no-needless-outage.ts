@@ -92,7 +92,7 @@ export class NoNeedlessOutageInvariant implements Invariant {
 
   changed(): void {
     this.#notePauses(0);
-    for (const [node, known] of this.#protected)
+    for (const [node, known] of this.#protected) {
       for (const address of known.addresses) {
         const isAnswered = this.#facts.answering(address).includes(node);
         if (isAnswered) this.#noteInterface(node, known, address);
@@ -101,6 +101,7 @@ export class NoNeedlessOutageInvariant implements Invariant {
           if (this.#protected.get(node) === known) this.#violated(node, address);
         });
       }
+    }
   }
 
   #violated(node: string, address: string): void {
@@ -168,9 +169,11 @@ export class NoNeedlessOutageInvariant implements Invariant {
   #noteFencing(): void {
     const devices = [...this.#lab.network.fences.values()];
     const fenced = this.#facts.nodes.filter((node) => devices.some((device) => device.hasFenced(node)));
-    for (const { absentUntil } of this.#protected.values())
-      for (const node of fenced)
+    for (const { absentUntil } of this.#protected.values()) {
+      for (const node of fenced) {
         absentUntil.set(node, Math.max(absentUntil.get(node) ?? 0, this.#facts.now() + this.#settleMs));
+      }
+    }
   }
 
   /** Tells `RoleDelays` of the faults that may harm a node, alone or together with the active ones. */
@@ -178,9 +181,11 @@ export class NoNeedlessOutageInvariant implements Invariant {
     if (faults.length === 0) return;
     for (const node of this.#facts.nodes) {
       const hasQuorum = this.#hasQuorum(node, { absentUntil: new Map() });
-      for (const fault of faults)
-        if (!hasQuorum || this.#votersTouchedBy(fault, node) === null || this.#mayDelayLeases(fault))
+      for (const fault of faults) {
+        if (!hasQuorum || this.#votersTouchedBy(fault, node) === null || this.#mayDelayLeases(fault)) {
           this.#roleDelays.noteHarm(node, fault, ('forMs' in fault && fault.forMs) || 0);
+        }
+      }
     }
   }
 
@@ -212,8 +217,9 @@ export class NoNeedlessOutageInvariant implements Invariant {
       for (const voter of touched ?? []) known.absentUntil.set(voter, now + untilMs + this.#settleMs);
       const lendsVote = isInjected && isSettled && !hasDiskFault && this.#lendsVote(fault, node);
       const keepsQuorum = lendsVote ? hadQuorum : this.#hasQuorum(node, known);
-      if (touched === null || !keepsQuorum || this.#isException(node, known, hasDiskFault))
+      if (touched === null || !keepsQuorum || this.#isException(node, known, hasDiskFault)) {
         this.#protected.delete(node);
+      }
     }
   }
 

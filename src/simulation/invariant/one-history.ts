@@ -44,8 +44,9 @@ export class OneHistoryInvariant implements Invariant {
   }
 
   stepped(node: string, _input: Input, actions: readonly Action[], machine: Node): void {
-    for (const action of actions)
+    for (const action of actions) {
       if (action.kind === 'store') this.#stored.set(node, (action.record as DurableRecord).document);
+    }
     this.#machines.set(node, machine);
   }
 

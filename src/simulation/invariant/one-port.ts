@@ -110,9 +110,11 @@ export class MacOnOnePortInvariant implements Invariant {
     for (const node of nodes) if (this.#isGateless(node)) this.#lastSeen.set(node, this.#facts.now());
     for (const node of nodes) if (!this.#facts.host(node).powered) this.#unpoweredAt.set(node, this.#facts.now());
     if (cluster.quorum !== 'none') return;
-    for (const { mac, id } of floatingAddresses(cluster))
-      if (mac !== undefined)
+    for (const { mac, id } of floatingAddresses(cluster)) {
+      if (mac !== undefined) {
         for (const node of this.#facts.answering(id)) this.#lastSeen.set(`${mac} ${node}`, this.#facts.now());
+      }
+    }
   }
 
   #wasSeen(what: string): boolean {

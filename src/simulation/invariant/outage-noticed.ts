@@ -86,28 +86,33 @@ export class OutageNoticedInvariant implements Invariant {
     const overdue = new Map<string, string>();
     for (const pkg of this.#clients.packages) {
       const from = now - VERIFIED_AFTER_MS;
-      if (this.#faultFreeSince < from && this.#clients.wasServedThroughout(pkg, from, now))
+      if (this.#faultFreeSince < from && this.#clients.wasServedThroughout(pkg, from, now)) {
         this.#witnesses.set(pkg.name, this.#awakeSince(from));
+      }
       const seen = this.#causeSeenByProbes(pkg, faults);
       const cause =
         seen === null ? (this.#causeSeenByClients(pkg, faults) ?? this.#causeSeenLocally(pkg)) : { text: seen };
       const known = this.#outages.get(pkg.name);
-      if (cause === null) this.#outages.delete(pkg.name);
-      else if (known?.text !== cause.text) this.#outages.set(pkg.name, { ...cause, since: now });
-      else if (
+      if (cause === null) {
+        this.#outages.delete(pkg.name);
+      } else if (known?.text !== cause.text) {
+        this.#outages.set(pkg.name, { ...cause, since: now });
+      } else if (
         now - known.since >=
         Math.max(cause.withinMs ?? WITHIN_MS, maxPromptCheckDetectionMs(pkg.checks) + nodeTimeoutMs)
-      )
+      ) {
         overdue.set(pkg.name, `clients have been cut off for ${(now - known.since).toFixed(0)} ms: ${cause.text}`);
+      }
     }
     if (overdue.size === 0) return;
     // A daemon that has just started or resumed has yet to hear from its peers.
-    for (const { options } of this.#awakeSince(now - 2 * nodeTimeoutMs))
+    for (const { options } of this.#awakeSince(now - 2 * nodeTimeoutMs)) {
       for (const { name, state } of serviceStates(this.#lab.network.daemons.get(options.node)!.status()!)) {
         if (state !== 'up' || !overdue.has(name)) continue;
         this.#facts.violated('L12', `${options.node} calls package ${name} served, although ${overdue.get(name)}`);
         this.#outages.delete(name);
       }
+    }
   }
 
   #awakeSince(at: Ms): Node[] {
@@ -130,16 +135,18 @@ export class OutageNoticedInvariant implements Invariant {
 
   #causeSeenByProbes(pkg: Package, faults: readonly Fault[]): string | null {
     const causes = faults.filter(({ fault }) => !NODE_FAULTS.includes(fault));
-    if (causes.length === 0 || !causes.every(({ fault }) => fault === 'block-service' || PATH_FAULTS.includes(fault)))
+    if (causes.length === 0 || !causes.every(({ fault }) => fault === 'block-service' || PATH_FAULTS.includes(fault))) {
       return null;
+    }
     const now = this.#facts.now();
     if (!this.#hasWitness(pkg)) return null;
     const isChecked = causes.length === faults.length && hasOutsideCheck(pkg);
     for (const address of addressesOf(pkg)) {
       const isObservable = (fault: Fault): boolean =>
         fault.fault === 'block-service' ? isChecked : this.#isSeenByPings(pkg, address, fault);
-      if (causes.every(isObservable) && this.#clients.clientGaps(address).some(({ toMs }) => toMs === now))
+      if (causes.every(isObservable) && this.#clients.clientGaps(address).some(({ toMs }) => toMs === now)) {
         return `${address} is unreachable (${faults.map(({ fault }) => fault).join(', ')})`;
+      }
     }
     return null;
   }

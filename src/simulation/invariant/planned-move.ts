@@ -38,16 +38,19 @@ export class PlannedMoveInvariant implements Invariant {
     if (cause !== 'operator' || to === undefined || from === to || this.#facts.calmSince() === Infinity) return;
     if (packagesWithPrograms(cluster).some((pkg) => pkg.name === name)) return;
     const since = this.#facts.now();
-    for (const { id } of floatingAddressesOfPackage(cluster, name))
+    for (const { id } of floatingAddressesOfPackage(cluster, name)) {
       this.#moves.set(id, { to, package: name, since, unreachableSince: null });
+    }
   }
 
   changed(): void {
     for (const [address, move] of this.#moves) {
       const answering = this.#facts.answering(address);
-      if (answering.includes(move.to)) this.#moves.delete(address);
-      else if (answering.length > 0) move.unreachableSince = null;
-      else if (move.unreachableSince === null) {
+      if (answering.includes(move.to)) {
+        this.#moves.delete(address);
+      } else if (answering.length > 0) {
+        move.unreachableSince = null;
+      } else if (move.unreachableSince === null) {
         const unreachableSince = this.#facts.now();
         move.unreachableSince = unreachableSince;
         this.#facts.after(DOWNTIME_MAX_MS, () => this.#checkDowntime(address, move, unreachableSince));
@@ -59,10 +62,11 @@ export class PlannedMoveInvariant implements Invariant {
     if (this.#moves.get(address) !== move || move.unreachableSince !== unreachableSince) return;
     if (this.#facts.calmSince() > move.since) return;
     const awake = this.#facts.nodes.every((node) => this.#facts.host(node).awakeSince <= move.since);
-    if (awake)
+    if (awake) {
       this.#facts.violated(
         'L4',
         `${address} was unreachable for ${DOWNTIME_MAX_MS} ms during the planned move of package ${move.package} to ${move.to}`,
       );
+    }
   }
 }

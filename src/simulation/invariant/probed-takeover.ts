@@ -35,8 +35,9 @@ export class ProbedTakeoverInvariant implements Invariant {
       this.#answering.set(address, nodes);
       if (!isCalm || before.length !== 1 || nodes.length < 2) continue;
       const { gateStands, awakeSince } = facts.host(before[0]!);
-      if (gateStands && awakeSince === Infinity)
+      if (gateStands && awakeSince === Infinity) {
         facts.violated('S1', `${address} was taken from ${before[0]!}, whose kernel still answers for it`);
+      }
     }
   }
 }

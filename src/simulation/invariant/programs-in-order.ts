@@ -58,8 +58,9 @@ export class ProgramOrderInvariant implements Invariant {
   stepped(node: string, input: Input, actions: readonly Action[]): void {
     // Forget the node's started programs if its daemon starts without saved state about them, because it then probes
     // whether they run instead of stopping them.
-    if (input.kind === 'started' && input.runs === undefined)
+    if (input.kind === 'started' && input.runs === undefined) {
       for (const key of this.#notStopped) if (key.startsWith(`${node} `)) this.#notStopped.delete(key);
+    }
     for (const action of actions) {
       if (action.kind !== 'write-gate') continue;
       const armed = (action.relays ?? []).flatMap(({ step, addresses }) => (step === 'armed' ? addresses : []));
@@ -78,11 +79,12 @@ export class ProgramOrderInvariant implements Invariant {
       // is already being restarted.
       if (!this.#isCalm(pkg)) continue;
       const started = this.#runsOf(node, pkg.name).filter((run) => run.does === 'start' && hasEnded(run));
-      if (started.length < pkg.resources.filter((it) => isProgram(it) && !it.deferred).length)
+      if (started.length < pkg.resources.filter((it) => isProgram(it) && !it.deferred).length) {
         this.#facts.violated(
           'S11',
           `${node} opened its gate for package ${pkg.name} before the package's programs were running`,
         );
+      }
     }
   }
 
@@ -110,8 +112,9 @@ export class ProgramOrderInvariant implements Invariant {
     // A probe that finds the program no longer running counts as a stop, although no stop command was run.
     if (run.does === 'look' && !living.some(({ program }) => program === run.program)) this.#notStopped.delete(key);
     if (run.does !== 'start') return;
-    if (this.#notStopped.has(key) || living.some(({ program }) => program === run.program))
+    if (this.#notStopped.has(key) || living.some(({ program }) => program === run.program)) {
       wrong('before the program was stopped');
+    }
     if (run.kind !== 'service') this.#notStopped.add(key);
     const machine = this.#lab.network.daemons.get(node)!.node!;
     const pkg = machine.cluster.packages.find(({ name }) => name === run.package)!;
@@ -123,8 +126,9 @@ export class ProgramOrderInvariant implements Invariant {
     );
     // Exclusive packages are exempt here, because a node that is cut off from the storage keeps its mount. Rule S14 (no
     // disk is mounted on two nodes) covers them.
-    if (otherNode !== undefined && !pkg.exclusive && !inOrder[0]!.warm && this.#isCalm(pkg))
+    if (otherNode !== undefined && !pkg.exclusive && !inOrder[0]!.warm && this.#isCalm(pkg)) {
       wrong(`before ${otherNode} had stopped the program`);
+    }
     if (environment['BATON_REASON'] === 'restart') this.#restarted(node, pkg, run);
   }
 
@@ -143,11 +147,12 @@ export class ProgramOrderInvariant implements Invariant {
     const now = this.#facts.now();
     const times = [...(known[run.program] ?? []).filter((at) => now - at < withinMs), now];
     known[run.program] = times;
-    if (times.length > most)
+    if (times.length > most) {
       this.#facts.violated(
         'L6',
         `${node} restarted program ${run.name} of package ${pkg.name} ${times.length} times, which is more than allowed`,
       );
+    }
   }
 
   #isCalm(pkg: Package): boolean {

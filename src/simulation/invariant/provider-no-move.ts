@@ -20,10 +20,11 @@ export class ProviderMovesNothingInvariant implements Invariant {
     if (event !== 'placed' || from === undefined || from === to || causeTraits(cause).kind !== 'failure') return;
     // A planned move that the provider does not carry out is undone on purpose.
     if (cause === 'moved-back') return;
-    if (this.#lab.faultFreeSince() === -Infinity)
+    if (this.#lab.faultFreeSince() === -Infinity) {
       this.#facts.violated(
         'S22',
         `${node} moved package ${name} away from ${from} (${cause}), but no node had a fault`,
       );
+    }
   }
 }

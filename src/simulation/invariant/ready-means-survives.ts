@@ -45,9 +45,11 @@ export class ReadyMeansSurvivesInvariant implements Invariant {
 
   faulted(fault: Fault, isInjected: boolean): void {
     if (fault.fault === 'drift' || this.#isExcused) return;
-    if (this.#promised === null && isInjected && fault.fault === 'power-off' && this.#reportsNoProblem(fault.node))
+    if (this.#promised === null && isInjected && fault.fault === 'power-off' && this.#reportsNoProblem(fault.node)) {
       this.#watch(fault.node);
-    else this.#isExcused = true;
+    } else {
+      this.#isExcused = true;
+    }
   }
 
   isWaiting(): boolean {
@@ -77,8 +79,9 @@ export class ReadyMeansSurvivesInvariant implements Invariant {
     const withinMs: Ms = SURVIVES_WITHIN_TIMEOUTS * timing.nodeTimeoutMs;
     const { disturbances } = this.#lab;
     facts.after(withinMs, () => {
-      for (const { name } of this.#lab.disturbances === disturbances ? this.#stillDown() : [])
+      for (const { name } of this.#lab.disturbances === disturbances ? this.#stillDown() : []) {
         facts.violated('L16', `the status reported no problem, but ${name} did not survive the loss of ${lost}`);
+      }
       this.#isExcused = true;
     });
   }

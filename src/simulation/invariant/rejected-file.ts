@@ -41,13 +41,15 @@ export class RejectedFileInvariant implements Invariant {
     if (input.kind === 'operator-asked' && input.request.ask === 'file-apply') this.#left.delete(input.request.id);
     for (const action of actions) {
       if (action.kind === 'take-draft' && this.#edited.has(node)) this.#judge(node, [node]);
-      if (action.kind !== 'take-file' || action.file.origin?.cause !== 'applied' || !this.#left.has(action.file.id))
+      if (action.kind !== 'take-file' || action.file.origin?.cause !== 'applied' || !this.#left.has(action.file.id)) {
         continue;
+      }
       // Only the first node to activate a revision is judged, because one that was offline follows the others.
       const { number } = action.file.revision!;
       if (this.#revisions.has(number)) continue;
-      if (this.#revisions.add(number).size > 1)
+      if (this.#revisions.add(number).size > 1) {
         this.#facts.violated('S28', `the edited file was applied again, as revision ${number}`);
+      }
       this.#judge(
         node,
         this.#facts.nodes.filter((name) => this.#isUp(name)),

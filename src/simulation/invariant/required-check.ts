@@ -49,8 +49,9 @@ export class RequiredCheckInvariant implements Invariant {
   changed(touched: ReadonlySet<string>): void {
     for (const node of touched) {
       const { runsSince } = this.#facts.host(node);
-      if (runsSince < Infinity && !this.#firstRun.has(this.#bootOf(node)))
+      if (runsSince < Infinity && !this.#firstRun.has(this.#bootOf(node))) {
         this.#firstRun.set(this.#bootOf(node), runsSince);
+      }
     }
     const { disturbances } = this.#lab;
     for (const pkg of this.#packages) {
@@ -70,11 +71,12 @@ export class RequiredCheckInvariant implements Invariant {
     const { isOn, since } = actualServiceState(this.#lab, node, pkg, 'required');
     if (isOn || !this.#hasFirstFile(node)) return;
     const hasNeverPassed = since <= (this.#firstRun.get(this.#bootOf(node)) ?? -Infinity);
-    if (hasNeverPassed || (this.#mustKnow(pkg, node, since) && this.#obeysChecks(node)))
+    if (hasNeverPassed || (this.#mustKnow(pkg, node, since) && this.#obeysChecks(node))) {
       this.#facts.violated(
         'S17',
         `${node} started to serve package ${pkg.name}, although a required health check is failing there`,
       );
+    }
   }
 
   #checkLater(pkg: Package, disturbances: number): void {
@@ -82,12 +84,14 @@ export class RequiredCheckInvariant implements Invariant {
       if (this.#lab.disturbances !== disturbances) return;
       const failing = pkg.nodes.filter((node) => !actualServiceState(this.#lab, node, pkg, 'required').isOn);
       if (failing.length === 0) return;
-      for (const node of this.#answering(pkg))
-        if (failing.includes(node) && this.#mustKnow(pkg, node, -Infinity) && this.#obeysChecks(node))
+      for (const node of this.#answering(pkg)) {
+        if (failing.includes(node) && this.#mustKnow(pkg, node, -Infinity) && this.#obeysChecks(node)) {
           this.#facts.violated(
             'S17',
             `${node} still answers for package ${pkg.name}, although a required health check has been failing there for ${this.#withinMs(pkg).toFixed(0)} ms`,
           );
+        }
+      }
       this.#checkLater(pkg, disturbances);
     });
   }

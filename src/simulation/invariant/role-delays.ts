@@ -58,8 +58,9 @@ export class RoleDelays {
 
   /** Rule H1: only a fault at the time when the node takes the role can keep it from reaching a majority. */
   #noteHarmedTransfer(node: string): void {
-    if (this.#lasts(this.#harmedUntil, node) && this.#lasts(this.#takingRoleUntil, node))
+    if (this.#lasts(this.#harmedUntil, node) && this.#lasts(this.#takingRoleUntil, node)) {
       this.#extend(this.#delayedUntil, node, this.#timeouts(RETRY_TIMEOUTS));
+    }
   }
 
   /** Rule H2: the coordinator keeps the role while it bars a package from a node. */

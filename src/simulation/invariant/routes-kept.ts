@@ -186,8 +186,9 @@ export class RoutesPreservedInvariant implements Invariant {
     const lacks = without(must, routesToPreserve(this.#facts.host(node).routes()));
     this.#settled(node);
     if (byOthers || this.#changing.has(node)) return;
-    for (const text of lacks)
+    for (const text of lacks) {
       this.#facts.violated('S7', `after an interrupted interface failover, ${node} is missing the route ${text}`);
+    }
   }
 
   #graceMs(): Ms {

@@ -69,9 +69,11 @@ export class OneScriptAtATimeInvariant implements Invariant {
   /** Resets the tracked state of each package that a new configuration adds or removes. */
   stepping(node: string, input: Input, machine: Node): void {
     if (input.kind !== 'file-taken') return;
-    for (const { name } of [...machine.cluster.packages, ...input.cluster.packages])
-      if (![machine, input].every(({ cluster }) => cluster.packages.some((pkg) => pkg.name === name)))
+    for (const { name } of [...machine.cluster.packages, ...input.cluster.packages]) {
+      if (![machine, input].every(({ cluster }) => cluster.packages.some((pkg) => pkg.name === name))) {
         this.#jobs.set(`${node} ${name}`, 'halted');
+      }
+    }
   }
 
   stepped(node: string, input: Input, actions: readonly Action[], machine: Node): void {
@@ -79,8 +81,9 @@ export class OneScriptAtATimeInvariant implements Invariant {
     if (input.kind === 'started') {
       this.#agents.set(node, new Map());
       this.#powerLosses.set(node, this.#facts.host(node).powerLosses);
-      for (const { name } of [...this.#facts.cluster.packages, ...machine.cluster.packages])
+      for (const { name } of [...this.#facts.cluster.packages, ...machine.cluster.packages]) {
         this.#jobs.set(`${node} ${name}`, 'halted');
+      }
     }
     if (input.kind === 'agent-exited') this.#agents.get(node)?.delete(input.id);
     for (const action of actions) if (action.kind === 'run-agent') this.#run(node, action);
@@ -92,12 +95,14 @@ export class OneScriptAtATimeInvariant implements Invariant {
     if (target === null) return;
     const running = this.#agents.get(node) ?? new Map<string, string>();
     this.#agents.set(node, running);
-    for (const [other, busy] of running)
-      if (busy === target)
+    for (const [other, busy] of running) {
+      if (busy === target) {
         this.#facts.violated(
           'S11',
           `${node} ran the agent "${action.id}" on ${target} while "${other}" was still running`,
         );
+      }
+    }
     running.set(action.id, target);
   }
 
@@ -106,16 +111,18 @@ export class OneScriptAtATimeInvariant implements Invariant {
     const key = `${node} ${name}`;
     const was = this.#jobs.get(key) ?? (from as JobState | undefined) ?? 'halted';
     const is = to as JobState;
-    if (from !== undefined && from !== was)
+    if (from !== undefined && from !== was) {
       this.#facts.violated('S11', `${node} logged that package ${name} had been ${from}, but it had been ${was}`);
+    }
     // The source node of a relayed move keeps its addresses and programs while it is `halting`, so the package can resume.
     const resumes =
       was === 'halting' && is === 'suspended' && cause === 'resumed' && !isExclusive(machine.cluster, name);
-    if (was !== is && !NEXT[was].includes(is) && !resumes)
+    if (was !== is && !NEXT[was].includes(is) && !resumes) {
       this.#facts.violated(
         'S11',
         `package ${name} on ${node} made a forbidden transition from ${was} to ${is} (${cause})`,
       );
+    }
     this.#jobs.set(key, is);
     if (is !== 'starting' || was === 'starting') return;
     if (this.#fenced.mayHoldOldLease(node)) return;
@@ -145,18 +152,20 @@ export class OneScriptAtATimeInvariant implements Invariant {
       const host = this.#facts.host(other);
       if (other === node || !host.gateStands || other === relaySource(machine, name)) continue;
       const answered = addresses.find((address) => this.#facts.answering(address).includes(other));
-      if (answered !== undefined)
+      if (answered !== undefined) {
         this.#facts.violated('S11', `${node} started package ${name} while ${other} was answering for ${answered}`);
+      }
       if (this.#fenced.has(other) || host.powerLosses > (this.#powerLosses.get(other) ?? Infinity)) continue;
       const job = this.#jobs.get(`${other} ${name}`) ?? 'halted';
       // Ignore addresses that are not in the other node's configuration, because its nftables rules let unknown
       // addresses pass.
       const isGateOpen = addresses.some((address) => host.lets(address) && this.#knows(other, address));
-      if (isGateOpen && (job === 'starting' || job === 'running' || job === 'halting'))
+      if (isGateOpen && (job === 'starting' || job === 'running' || job === 'halting')) {
         this.#facts.violated(
           'S11',
           `${node} started package ${name} while it was ${job} on ${other} with a valid lease`,
         );
+      }
     }
   }
 }

@@ -57,7 +57,7 @@ export class SplitBrainResolvesInvariant implements Invariant {
     const now = this.#facts.now();
     const { since, at } = this.#contacts.get(node) ?? { since: now, at: now };
     this.#contacts.set(node, { since: now - at > this.#gapMs ? now : since, at: now });
-    for (const [address, both] of this.#shared)
+    for (const [address, both] of this.#shared) {
       if (this.#facts.nodes.every((name) => this.#hasHadContact(name, both))) {
         this.#facts.violated(
           'S1',
@@ -65,12 +65,14 @@ export class SplitBrainResolvesInvariant implements Invariant {
         );
         this.#shared.delete(address);
       }
+    }
   }
 
   stepped(node: string, { kind }: Input, actions: readonly Action[], { cluster, keys }: Node): void {
     for (const action of actions) if ('bytes' in action) this.#sent.set(action.bytes, node);
-    if (kind === 'started' || kind === 'keys-read' || kind === 'file-taken')
+    if (kind === 'started' || kind === 'keys-read' || kind === 'file-taken') {
       this.#configs.set(node, `${cluster.digest} ${keys.join()}`);
+    }
   }
 
   /**

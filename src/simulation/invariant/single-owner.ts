@@ -48,8 +48,9 @@ export class SingleOwnerInvariant implements Invariant {
       const nodes = this.#facts.answering(address);
       if (nodes.length < 2) continue;
       const gated = nodes.filter((name) => this.#facts.host(name).gateStands);
-      if (gated.length > 1)
+      if (gated.length > 1) {
         this.#facts.violated('S1', `${gated.join(' and ')} both answer for ${address} (split brain)`);
+      }
     }
   }
 }

@@ -17,10 +17,13 @@ export function findMisplacedAddresses(
   const wrong: string[] = [];
   for (const [other, { addresses }] of Object.entries(truths)) {
     const there = new Set(Object.values(addresses).flatMap((on) => on.map((prefix) => prefix.split('/')[0]!)));
-    for (const [owner, own] of Object.entries(owned))
-      if (owner !== other)
-        for (const address of own)
+    for (const [owner, own] of Object.entries(owned)) {
+      if (owner !== other) {
+        for (const address of own) {
           if (there.has(address)) wrong.push(`S3: ${address} belongs to ${owner}, but is configured on ${other}`);
+        }
+      }
+    }
   }
   return wrong;
 }
@@ -44,8 +47,9 @@ export class StationaryAddressInvariant implements Invariant {
   constructor(facts: ClusterFacts) {
     this.#facts = facts;
     this.#overdue = new ConditionTimeLimitTracker(facts, maxKernelChangeMs());
-    for (const node of facts.cluster.nodes)
+    for (const node of facts.cluster.nodes) {
       for (const { addresses } of node.nets) for (const { address } of addresses) this.#owner.set(address, node.name);
+    }
   }
 
   /** Follows the node's own addresses through a change of its configuration. */
@@ -55,8 +59,9 @@ export class StationaryAddressInvariant implements Invariant {
     const own = nodes
       .find(({ name }) => name === node)!
       .nets.flatMap(({ addresses }) => addresses.map(({ address }) => address));
-    for (const [address, owner] of this.#owner)
+    for (const [address, owner] of this.#owner) {
       if (owner === node && !own.includes(address)) this.#owner.delete(address);
+    }
     for (const address of own) this.#owner.set(address, node);
   }
 
@@ -67,9 +72,11 @@ export class StationaryAddressInvariant implements Invariant {
     // Removing an address from a NIC that is set down does not count as losing it. baton does that to an address that
     // it restored in the middle of an `ifdown`, and `ifup` brings the address back.
     const isSetDown = [...this.#facts.host(node).nics()].some(({ name, admin }) => name === step.nic && !admin);
-    if (step.do === 'delete-address' && isSetDown && this.#nicsWith(node, local).length === 0)
+    if (step.do === 'delete-address' && isSetDown && this.#nicsWith(node, local).length === 0) {
       this.#changedByWorker.delete(local);
-    else this.#changedByWorker.add(local);
+    } else {
+      this.#changedByWorker.add(local);
+    }
     this.#count.set(local, this.#nicsWith(node, local).length);
   }
 
@@ -79,16 +86,20 @@ export class StationaryAddressInvariant implements Invariant {
 
   #checkNode(node: string): void {
     const counts = new Map<string, number>();
-    for (const nic of this.#facts.host(node).nics())
+    for (const nic of this.#facts.host(node).nics()) {
       for (const { local } of nic.addresses) {
         const owner = this.#owner.get(local);
         if (owner === undefined) continue;
-        if (owner !== node)
+        if (owner !== node) {
           this.#facts.violated('S3', `${local} belongs to ${owner}, but is configured on ${node}.${nic.name}`);
-        else counts.set(local, (counts.get(local) ?? 0) + 1);
+        } else {
+          counts.set(local, (counts.get(local) ?? 0) + 1);
+        }
       }
-    for (const [address, owner] of this.#owner)
+    }
+    for (const [address, owner] of this.#owner) {
       if (owner === node) this.#checkAddress(node, address, counts.get(address) ?? 0);
+    }
   }
 
   #checkAddress(node: string, address: string, count: number): void {
@@ -105,8 +116,9 @@ export class StationaryAddressInvariant implements Invariant {
 
   #nicsWith(node: string, address: string): string[] {
     const found: string[] = [];
-    for (const { name, addresses } of this.#facts.host(node).nics())
+    for (const { name, addresses } of this.#facts.host(node).nics()) {
       if (addresses.some(({ local }) => local === address)) found.push(name);
+    }
     return found;
   }
 }

@@ -24,8 +24,9 @@ export class RevisionStoredByQuorumInvariant implements Invariant {
 
   stepped(node: string, input: Input, actions: readonly Action[]): void {
     if (input.kind === 'file-taken' && input.file.revision !== null) this.#checkRevision(node, input.file.revision);
-    for (const action of actions)
+    for (const action of actions) {
       if (action.kind === 'store') this.#note(node, (action.record as { document: ClusterState | null }).document);
+    }
   }
 
   #note(node: string, clusterState: ClusterState | null): void {

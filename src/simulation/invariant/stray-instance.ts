@@ -68,11 +68,12 @@ export class StrayProgramHandledInvariant implements Invariant {
       const isDue =
         stray !== undefined && !isReported && isStandby && !isUnanswered && !keeper.hasMonitorFault(pkg.name);
       unreported.note(node, key, isDue, () => {
-        if (keeper.strays(pkg.name).length > 0)
+        if (keeper.strays(pkg.name).length > 0) {
           this.#facts.violated(
             'S18',
             `program ${stray!.name} of package ${pkg.name} is running on the standby node ${node}, and no alarm was raised`,
           );
+        }
       });
     }
     this.#checkCommands(node, actions);
@@ -87,11 +88,12 @@ export class StrayProgramHandledInvariant implements Invariant {
       // Stopping a program that baton started may unmount a file system that someone else has mounted again since,
       // which is allowed.
       const isOwn = this.#keeper(node).runs.some(({ does, program }) => does === 'start' && program === run.program);
-      if (mount && run.does !== 'start' && run.does !== 'look' && run.does !== 'monitor' && !isOwn)
+      if (mount && run.does !== 'start' && run.does !== 'look' && run.does !== 'monitor' && !isOwn) {
         this.#facts.violated(
           'S18',
           `${node} unmounted ${mount.point} of package ${run.package}, which baton had not mounted`,
         );
+      }
     }
   }
 
@@ -103,11 +105,12 @@ export class StrayProgramHandledInvariant implements Invariant {
     if (this.#disturbedAt > since || !facts.nodes.every((name) => facts.host(name).awakeSince <= since)) return;
     for (const other of facts.nodes) {
       const reportedAt = this.#reportedAt.get(`${other} ${run.package}`) ?? Infinity;
-      if (other !== node && reportedAt <= since && this.#keeper(other).strays(run.package).length > 0)
+      if (other !== node && reportedAt <= since && this.#keeper(other).strays(run.package).length > 0) {
         facts.violated(
           'S18',
           `${node} started package ${run.package} while ${other} was reporting an instance of it that baton had not started`,
         );
+      }
     }
   }
 

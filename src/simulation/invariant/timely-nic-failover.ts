@@ -46,10 +46,13 @@ export class TimelyNicFailoverInvariant implements Invariant {
       LONG_POLLS * timing.pollMs + maxNicFailoverMs(timing) + upDelayMs,
     );
     const follow = new Set(nets.flatMap(({ name, mac }) => (mac === 'follow' ? [name] : [])));
-    for (const { name, nets: owned } of nodes)
-      for (const own of owned)
-        if (own.standby.length > 0 && own.addresses.length > 0 && !follow.has(own.net))
+    for (const { name, nets: owned } of nodes) {
+      for (const own of owned) {
+        if (own.standby.length > 0 && own.addresses.length > 0 && !follow.has(own.net)) {
           this.#nets.push({ node: name, own });
+        }
+      }
+    }
   }
 
   changed(): void {
@@ -88,8 +91,9 @@ export class TimelyNicFailoverInvariant implements Invariant {
       !isLinkWorking(on) ||
       passesLargeFrames(on) ||
       !this.#lab.activeFaults.every(({ fault }) => fault === 'small-frames')
-    )
+    ) {
       return false;
+    }
     const isChosen = this.#lab.network.daemons.get(node)?.node?.state.takeover.nets[net]?.outcomes.manual;
     if (isChosen || this.#facts.cluster.nets.find(({ name }) => name === net)?.quality?.reportOnly) return false;
     const better = nics.filter((nic) => isLinkWorking(nic) && passesLargeFrames(nic));

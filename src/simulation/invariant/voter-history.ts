@@ -159,9 +159,11 @@ export class VoterHistory {
     if (this.#isUnknown) return;
     const { daemons } = this.#lab.network;
     for (const name of this.#departing.keys()) if (!daemons.get(name)!.runs) this.#departing.delete(name);
-    for (const set of this.#sets)
-      if (set.names.length === 1 || 2 * ((set.names.length >> 1) + 1) < conditions.voters.length)
+    for (const set of this.#sets) {
+      if (set.names.length === 1 || 2 * ((set.names.length >> 1) + 1) < conditions.voters.length) {
         set.hasBooted ||= set.names.some((name) => daemons.get(name)?.host.powered === false);
+      }
+    }
     const isSettled = this.#isSettled();
     const silent = conditions.voters.map((name) => [
       conditions.mayAnswer(name),
@@ -223,8 +225,9 @@ export class VoterHistory {
         .filter(isQuorum)
         .flatMap((view) => [...this.#changesOf(set, view), ...this.#removalsOf(set, view)]);
       const loans = loanViews.filter(isQuorum).flatMap((view) => this.#loansOf(set, view));
-      for (const next of [...changes, ...loans])
+      for (const next of [...changes, ...loans]) {
         if (!found.has(JSON.stringify(next))) found.set(JSON.stringify(next), next);
+      }
     }
     return [...found.values()];
   }
@@ -270,8 +273,9 @@ export class VoterHistory {
         remaining.filter((name) => !set.lost.includes(name)),
         set.names,
       )
-    )
+    ) {
       return [];
+    }
     const isLongGone = set.names.some((name) => conditions.mayBeSilent(name, LONG_GONE_MS));
     const mayLend = ([name, how]: [string, string]): boolean =>
       how === 'restart' || this.#halted.has(name) || isLongGone;

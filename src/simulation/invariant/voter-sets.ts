@@ -42,8 +42,9 @@ export function votersAfter(cluster: Cluster, before: readonly string[], answeri
   const offline = before.filter((name) => name !== ARBITER && !answering.includes(name));
   const withOffline = offline.length > 0 ? offline.map((name) => [...answering, name]) : [answering];
   const isEven = answering.length % 2 === 0;
-  if (typeof quorum !== 'object' || !hasVotingArbiter(cluster))
+  if (typeof quorum !== 'object' || !hasVotingArbiter(cluster)) {
     return (isEven ? withOffline : [answering]).filter(({ length }) => length >= Math.min(3, nodes.length));
+  }
   const sets = !isEven && quorum.onArbiterLoss === 'surrender' ? withOffline : [answering];
   return sets.map((names) => (names.length % 2 === 0 ? [...names, ARBITER] : names));
 }

@@ -122,8 +122,9 @@ export function auditTopologyDiagramMarks({
   down,
 }: Pick<AuditResult, 'setting' | 'findings' | 'singles' | 'down'>): Map<string, DiagramElementMark> {
   const marks = new Map<string, DiagramElementMark>();
-  for (const key of down.flatMap((fault) => diagramElementsAffectedBy(parseFault(fault))).map(diagramElementKey))
+  for (const key of down.flatMap((fault) => diagramElementsAffectedBy(parseFault(fault))).map(diagramElementKey)) {
     marks.set(key, { state: 'broken', badges: ['down'], text: 'this component is down now' });
+  }
   findings.forEach(({ kind, name, text, faults }, i) => {
     const shown = singles
       .filter((caseResult) => faults.includes(caseResult.faults.join(', ')))
@@ -142,16 +143,20 @@ export function auditTopologyDiagramMarks({
     }
   });
   const downtimes = new Map<string, number>();
-  for (const { parts, effects } of singles)
-    for (const key of parts.flatMap((part) => toDiagramParts(layout, part)).map(diagramElementKey))
+  for (const { parts, effects } of singles) {
+    for (const key of parts.flatMap((part) => toDiagramParts(layout, part)).map(diagramElementKey)) {
       downtimes.set(key, Math.max(downtimes.get(key) ?? 0, ...effects.map(({ downtimeMs }) => downtimeMs)));
-  for (const [key, ms] of downtimes)
-    if (ms > 0 && !marks.has(key))
+    }
+  }
+  for (const [key, ms] of downtimes) {
+    if (ms > 0 && !marks.has(key)) {
       marks.set(key, {
         state: 'repaired',
         badges: [formatDurationLabel(ms)],
         text: `a failure causes ${formatDurationLabel(ms)} of downtime`,
       });
+    }
+  }
   return marks;
 }
 

@@ -138,13 +138,15 @@ function marksOf(
   { standing: initialState, endedAt: endMs }: ReplayReport,
 ): Map<string, DiagramElementMark> {
   const marks = new Map<string, DiagramElementMark>();
-  for (const { node, entry } of initialState)
-    if (entry.nic !== undefined && entry.to?.startsWith('down') === true)
+  for (const { node, entry } of initialState) {
+    if (entry.nic !== undefined && entry.to?.startsWith('down') === true) {
       marks.set(diagramElementKey({ kind: 'nic', node, nic: entry.nic }), {
         state: 'broken',
         badges: [],
         text: `${entry.to} before the recording begins`,
       });
+    }
+  }
   const note = (part: TopologyDiagramElement, state: DiagramElementMark['state'], at: Ms, text: string): void => {
     const number = String(changes.findIndex((change) => change.toMs >= at) + 1 || changes.length);
     const before = marks.get(diagramElementKey(part));
@@ -154,9 +156,11 @@ function marksOf(
   for (const { node, nic, event, to = '', at } of journal) {
     if (event !== 'nic-health' || nic === undefined) continue;
     const part: TopologyDiagramElement = { kind: 'nic', node, nic };
-    if (to.startsWith('down')) note(part, 'broken', at, `${to} from ${formatScenarioTime(at)}`);
-    else if (marks.get(diagramElementKey(part))?.state === 'broken')
+    if (to.startsWith('down')) {
+      note(part, 'broken', at, `${to} from ${formatScenarioTime(at)}`);
+    } else if (marks.get(diagramElementKey(part))?.state === 'broken') {
       note(part, 'repaired', at, `${to} at ${formatScenarioTime(at)}`);
+    }
   }
   // Skip absences at the very beginning, because a node that starts later than the first one has not failed.
   for (const { node, fromMs, toMs } of away.filter((absence) => absence.fromMs > 0)) {
@@ -169,9 +173,11 @@ function marksOf(
 /** Returns a note for each node that lists the packages that it runs at the end. */
 function notesOf({ holds: ownerships, setting: layout, endedAt }: ReplayReport): Record<string, string> {
   const notes: Record<string, string> = {};
-  for (const { name, addresses } of layout.packages)
-    for (const { node } of ownerships.filter(({ address, toMs }) => address === addresses[0] && toMs === endedAt))
+  for (const { name, addresses } of layout.packages) {
+    for (const { node } of ownerships.filter(({ address, toMs }) => address === addresses[0] && toMs === endedAt)) {
       notes[node] = `${notes[node] === undefined ? 'runs' : `${notes[node]},`} ${name}`;
+    }
+  }
   return notes;
 }
 

@@ -72,11 +72,12 @@ function factsOf(report: ScenarioReport): SummaryFact[] {
   const facts: SummaryFact[] =
     scenario === WHAT_IF_SCENARIO_NAME ? [] : [{ name: 'result', value: verdict, tone: TONE_OF_VERDICT[verdict] }];
   if (verdict === 'skipped') return facts;
-  if (downtime.length > 0)
+  if (downtime.length > 0) {
     facts.push({
       name: downtime.length > 1 ? 'most downtime of a package' : 'downtime',
       value: worstDowntimeLabel(downtime),
     });
+  }
   const met = judged.filter(({ wrong }) => wrong.length === 0).length;
   facts.push(
     { name: 'length', value: `${(endedAt / 1000).toFixed(1)} s` },
@@ -85,20 +86,23 @@ function factsOf(report: ScenarioReport): SummaryFact[] {
   if (judged.length > 0) facts.push({ name: 'expectations met', value: `${met} of ${judged.length}` });
   // Count only virtual IPs if there are any, because a dead node's own address is always down with it.
   const virtual = outages.filter(({ address }) => ownerships.some((one) => one.address === address));
-  if (outages.length > 0)
+  if (outages.length > 0) {
     facts.push({ name: 'longest ping gap', value: longestPingGapLabel(virtual.length > 0 ? virtual : outages) });
-  if (twoHolders)
+  }
+  if (twoHolders) {
     facts.push({
       name: 'split brain',
       value: twoHolders.totalMs === 0 ? '0 ms' : formatDurationLabel(twoHolders.totalMs),
     });
+  }
   return facts;
 }
 
 function notesOf({ holders }: ScenarioReport): Record<string, string> {
   const notes: Record<string, string> = {};
-  for (const [name, node] of Object.entries(holders))
+  for (const [name, node] of Object.entries(holders)) {
     if (node !== null) notes[node] = `${notes[node] === undefined ? 'runs' : `${notes[node]},`} ${name}`;
+  }
   return notes;
 }
 

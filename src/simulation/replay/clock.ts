@@ -50,8 +50,9 @@ export async function alignRecordingClocks(
   tapes: readonly RecordingFile[],
   onProgress: (inputs: number) => void = () => undefined,
 ): Promise<CrossNodeClockAlignment> {
-  if (tapes.every(({ start }) => start.commonAt !== undefined))
+  if (tapes.every(({ start }) => start.commonAt !== undefined)) {
     return { kind: 'told', uncertaintyMs: 0, of: (_, entry) => entry.commonAt ?? entry.at };
+  }
   const boots = new Map<string, RecordingFile[]>();
   for (const tape of tapes) {
     const boot = tape.start.boot ?? `${tape.start.node} ${tape.start.incarnation}`;
@@ -122,8 +123,9 @@ async function estimated(
 }
 
 function apartText({ path, start: { node } }: RecordingFile, groups: readonly (readonly RecordingFile[])[]): string {
-  if (groups.flat().every((tape) => tape.start.node === node))
+  if (groups.flat().every((tape) => tape.start.node === node)) {
     return `${node} rebooted between ${groups[0]![0]!.path} and ${path}, so the two files have no common clock. Replay the files of each boot separately, or add the recordings of a node that kept running.`;
+  }
   return `${path} cannot be merged with the other recordings, because the replay found no heartbeats between ${node} and the other nodes to align their clocks. Replay this file separately.`;
 }
 

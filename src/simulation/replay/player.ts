@@ -101,9 +101,11 @@ export class RecordingPlayer {
       return [];
     }
     this.#compare(entry, actions);
-    for (const action of actions)
-      if (action.kind === 'write-gate' || action.kind === 'change-host')
+    for (const action of actions) {
+      if (action.kind === 'write-gate' || action.kind === 'change-host') {
         this.#requests.add(`${action.kind} ${action.id}`);
+      }
+    }
     return actions;
   }
 
@@ -179,12 +181,14 @@ export function eventsAgree(recorded: readonly JournalEntry[], simulated: readon
 
 function dataAgrees(recorded: unknown, simulated: unknown): boolean {
   if (isProse(recorded) || isProse(simulated)) return true;
-  if (Array.isArray(recorded) && Array.isArray(simulated))
+  if (Array.isArray(recorded) && Array.isArray(simulated)) {
     return recorded.length === simulated.length && recorded.every((item, i) => dataAgrees(item, simulated[i]));
-  if (isObject(recorded) && isObject(simulated))
+  }
+  if (isObject(recorded) && isObject(simulated)) {
     return Object.keys(recorded).every(
       (key) => PROSE_KEYS.has(key) || !(key in simulated) || dataAgrees(recorded[key], simulated[key]),
     );
+  }
   return recorded === simulated;
 }
 

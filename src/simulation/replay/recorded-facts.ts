@@ -136,8 +136,9 @@ export class RecordedClusterFacts implements ClusterFacts {
     host.recordActions(actions, this.#now - entry.at);
     invariants.stepped(node, entry.input, this.#withObservedFailovers(node, entry, actions), player.machine);
     for (const step of made) invariants.made(node, step);
-    for (const action of actions)
+    for (const action of actions) {
       if (action.kind === 'send-frame' && isArpOrNdp(action.bytes)) invariants.spoken(node, action.bytes);
+    }
     if (host.closesAt !== closesAt) this.#watchGate(node);
     this.#changed(node);
   }

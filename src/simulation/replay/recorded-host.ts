@@ -87,8 +87,9 @@ export class RecordedHost implements ActualHostState {
   }
 
   has(address: string): boolean {
-    for (const { admin, addresses } of this.#observed.values())
+    for (const { admin, addresses } of this.#observed.values()) {
       if (admin && addresses.some(({ local }) => local === address)) return true;
+    }
     return false;
   }
 
@@ -136,8 +137,9 @@ export class RecordedHost implements ActualHostState {
       if (action.kind === 'write-gate') {
         const endsAt = action.leaseEnd === null ? -Infinity : action.leaseEnd + clockOffsetMs;
         this.#writes.set(action.id, { held: action.held, relays: action.relays ?? [], endsAt });
-      } else if (action.kind === 'change-host')
+      } else if (action.kind === 'change-host') {
         this.#changes.set(action.id, { steps: action.steps, undo: action.undo ?? [] });
+      }
     }
   }
 
@@ -152,8 +154,9 @@ export class RecordedHost implements ActualHostState {
     this.#held = new Set(gate.known?.held);
     this.#relays = gate.known?.relays ?? [];
     this.#endsAt = common(gate.known?.leaseEnd ?? null);
-    for (const { id, held, relays = [], leaseEnd } of gate.pending)
+    for (const { id, held, relays = [], leaseEnd } of gate.pending) {
       this.#writes.set(id, { held, relays, endsAt: common(leaseEnd) });
+    }
   }
 
   /** Handles the exit of the daemon. The kernel state remains. */
@@ -195,12 +198,13 @@ export class RecordedHost implements ActualHostState {
     // Remove duplicates, because a multipath route is reported on each of its NICs.
     const known = new Map(this.#routes.map((route) => [JSON.stringify(route), route]));
     const routes = new Map<string, Route>();
-    for (const { routes: shown } of this.#observed.values())
+    for (const { routes: shown } of this.#observed.values()) {
       for (const route of shown) {
         const text = JSON.stringify(route);
         const key = route.nextHops === undefined ? text : JSON.stringify({ ...route, nic: '' });
         if (!routes.has(key)) routes.set(key, known.get(text) ?? route);
       }
+    }
     this.#routes = [...routes.values()];
   }
 

@@ -62,13 +62,14 @@ function nicsOf(
 ): ScenarioLayoutNic[] {
   const bridges = segments.flatMap((segment) => segment.bridges);
   const nics = new Map<string, ScenarioLayoutNic>();
-  for (const { net, primary, standby } of nets)
+  for (const { net, primary, standby } of nets) {
     for (const nic of [primary, ...standby]) {
       const home = bridges.find((one) => one.nics.includes(`${name}.${nic}`));
       const cables = home === undefined ? [] : [{ card: nic, switch: home.bridge }];
       const role = nic === primary ? 'primary' : 'standby';
       nics.set(nic, { name: nic, cables, net, role, private: isPrivate(cluster, net) });
     }
+  }
   return [...nics.values()];
 }
 

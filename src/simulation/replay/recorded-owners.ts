@@ -32,13 +32,14 @@ export class RecordedAddressOwnership {
   update(): void {
     const at = this.#scene.now() - this.#from;
     const held = new Set<string>();
-    for (const address of this.#scene.floating)
+    for (const address of this.#scene.floating) {
       for (const node of this.#scene.answering(address)) {
         if (!this.#isKnown(node)) continue;
         const key = `${address} ${node}`;
         held.add(key);
         if (!this.#open.has(key)) this.#open.set(key, { address, node, fromMs: at, toMs: at });
       }
+    }
     for (const [key, hold] of this.#open) {
       hold.toMs = at;
       if (held.has(key)) continue;

@@ -56,13 +56,15 @@ export async function* readRecordedInputs(recording: RecordingFile): AsyncGenera
     if (broken !== undefined) throw broken;
     if (number === 1) continue;
     const entry = parsed(line);
-    if (entry === null)
+    if (entry === null) {
       broken = new RecordingError(`${recording.path}:${number}: this line of the recording is damaged`);
-    else if ('recording' in entry)
+    } else if ('recording' in entry) {
       throw new RecordingError(
         `${recording.path}:${number}: a second recording starts on this line. Pass recordings as separate files instead of joining them.`,
       );
-    else yield entry;
+    } else {
+      yield entry;
+    }
   }
   recording.cutShort = broken !== undefined;
 }
@@ -73,8 +75,9 @@ async function* linesOf(path: string): AsyncGenerator<string> {
   const lines = new LineSplitter();
   for await (const piece of createReadStream(path, { encoding: 'utf8', highWaterMark: MIB })) {
     const complete = lines.add(piece as string);
-    if ((complete[0] ?? lines.rest).length > LINE_LENGTH_MAX)
+    if ((complete[0] ?? lines.rest).length > LINE_LENGTH_MAX) {
       throw new RecordingError(`${path} has a line that is longer than the limit of ${LINE_LENGTH_MAX / MIB} MiB`);
+    }
     yield* complete;
   }
   if (lines.rest !== '') yield lines.rest;
@@ -100,8 +103,9 @@ function startOf(path: string, line: string): RecordingStart {
       `${path}:1: this file is not a baton recording. To create recordings, set "record: true" in the configuration file.`,
     );
   }
-  if (typeof entry !== 'object' || entry === null || !('recording' in entry))
+  if (typeof entry !== 'object' || entry === null || !('recording' in entry)) {
     throw new RecordingError(`${path} is not a baton recording: its first line is not a recording header`);
+  }
   if (entry.recording !== RECORDING_FORMAT) {
     const version = 'version' in entry ? ` by baton ${String(entry.version)}` : '';
     throw new RecordingError(
@@ -109,7 +113,8 @@ function startOf(path: string, line: string): RecordingStart {
     );
   }
   const start = entry as RecordingStart;
-  if (typeof start.node !== 'string' || typeof start.cluster?.digest !== 'string' || !Array.isArray(start.keys))
+  if (typeof start.node !== 'string' || typeof start.cluster?.digest !== 'string' || !Array.isArray(start.keys)) {
     throw new RecordingError(`${path}:1: the header of the recording is incomplete`);
+  }
   return start;
 }

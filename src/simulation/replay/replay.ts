@@ -125,13 +125,15 @@ function assertCompatible(tapes: readonly RecordingFile[]): void {
   const seen = new Map<string, RecordingFile>();
   for (const tape of [first, ...others]) {
     const { cluster, node, incarnation, at } = tape.start;
-    if (cluster.name !== first.start.cluster.name)
+    if (cluster.name !== first.start.cluster.name) {
       throw new RecordingError(
         `${tape.path} belongs to cluster ${cluster.name}, but ${first.path} belongs to cluster ${first.start.cluster.name}. Replay each cluster separately.`,
       );
+    }
     const same = seen.get(`${node} ${incarnation} ${at}`);
-    if (same !== undefined)
+    if (same !== undefined) {
       throw new RecordingError(`${tape.path} and ${same.path} are the same recording. Specify it only once.`);
+    }
     seen.set(`${node} ${incarnation} ${at}`, tape);
   }
 }

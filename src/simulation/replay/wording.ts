@@ -21,15 +21,18 @@ export function describeReplayLimitations({ recordings, simulatedToMs, violation
     limits.push(
       `After ${secondsText(simulatedToMs)}, the replay shows the recorded events only. It cannot tell whether the invariants held, or which node answered for a virtual IP.`,
     );
-    if (clock.kind === 'estimated')
+    if (clock.kind === 'estimated') {
       limits.push(
         'The clocks of the nodes were aligned only until the simulation diverged from the recordings, so later timestamps may be less accurate.',
       );
-    if (others.length > 0)
+    }
+    if (others.length > 0) {
       limits.push(`${origin} Versions can decide differently, so the difference does not indicate a failure.`);
+    }
   }
-  if (violation !== undefined && others.length > 0)
+  if (violation !== undefined && others.length > 0) {
     limits.push(`${origin} To confirm the violation, replay the files with the version that recorded them.`);
+  }
   return limits;
 }
 

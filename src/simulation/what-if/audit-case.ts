@@ -76,10 +76,11 @@ function effectsOf(
   { packages, addresses }: SimulationOutcome,
   parts: AuditCase['parts'],
 ): FailureEffect[] {
-  if (cluster.packages.length > 0)
+  if (cluster.packages.length > 0) {
     return packages
       .filter(({ before, after }) => before !== null || after !== null)
       .map(({ package: subject, ...effect }) => ({ subject, ...effect }));
+  }
   // In a multi-node cluster without packages, each node serves only its own addresses, so losing them with the node is
   // not reported.
   const dead = cluster.nodes.length > 1 ? parts.flatMap(({ kind, name }) => (kind === 'node' ? [name] : [])) : [];

@@ -53,8 +53,9 @@ export function withBonds(
     else cabling.nodes[node]![nic] = bridge;
   }
   if (ports.length > 0) assumed.push('each bond is assumed to check only the carriers of its ports, every 100 ms');
-  if (unplaced.size > 0)
+  if (unplaced.size > 0) {
     assumed.push(`these ports are assumed to be connected to the switch of their bond: ${[...unplaced].join(', ')}`);
+  }
   return cabling;
 }
 

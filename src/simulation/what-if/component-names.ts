@@ -31,8 +31,9 @@ export function resolveComponentNames(text: string, topology: Topology, wiring?:
   }
   if (wiring === undefined) return [text];
   if ('switch' in fault) return replace(fault.switch, bridgesOfSwitch(topology, wiring, fault.switch));
-  if ('trunk' in fault && fault.trunk !== undefined)
+  if ('trunk' in fault && fault.trunk !== undefined) {
     return replace(fault.trunk, cablesOfTrunk(topology, wiring, fault.trunk));
+  }
   return [text];
 }
 

@@ -68,12 +68,15 @@ export function listComponents(situation: WhatIfSituation): FailableComponent[] 
       })),
     ...targets.map((name): FailableComponent => ({ kind: 'target', name, ways: [[`client-off ${name}`]] })),
   ];
-  if (hasArbiter)
+  if (hasArbiter) {
     parts.push({ kind: 'arbiter', name: arbiterKind(cluster)!, ways: [['arbiter-off'], ['arbiter-freeze']] });
-  if (cluster.nodes.some(({ serial }) => serial))
+  }
+  if (cluster.nodes.some(({ serial }) => serial)) {
     parts.push({ kind: 'serial line', name: 'serial line', ways: [['serial-cut']] });
-  if (packagesUsingProvider(cluster).length > 0 && !deviations.providerFailing)
+  }
+  if (packagesUsingProvider(cluster).length > 0 && !deviations.providerFailing) {
     parts.push({ kind: 'provider', name: 'API', ways: [['provider-fail'], ['provider-throttle 60s']] });
+  }
   return parts;
 }
 

@@ -43,8 +43,9 @@ export async function reproducePackageBansInLab(
  */
 export function reproduceFailoverCountsInLab(lab: ScenarioTestEnvironment, { deviations }: WhatIfSituation): string[] {
   const counts = Object.entries(deviations.failovers);
-  if (!(lab instanceof SimulatorLab))
+  if (!(lab instanceof SimulatorLab)) {
     return counts.map(([name]) => `the number of recent failovers of package ${name} could not be reproduced`);
+  }
   for (const [name, count] of counts) {
     const failovers = { count, kind: 'node', backOffMs: 0 } as const;
     for (const { node } of lab.network.daemons.values()) {

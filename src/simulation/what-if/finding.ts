@@ -109,8 +109,9 @@ function suggestFix(
   if (
     deviations.providerFailing &&
     packagesUsingProvider(cluster).some(({ name }) => caseResults.flatMap(servicesLostIn).includes(name))
-  )
+  ) {
     return PROVIDER_FIX;
+  }
   const dead = caseResults.flatMap(({ effects }) => effects).find(({ onDeadService }) => onDeadService);
   if (dead) return `Repair ${dead.after!}, where the service of package ${dead.subject} has failed.`;
   const routedFix = routedNetFix(situation, part);
@@ -131,8 +132,9 @@ function suggestFix(
       const nets = netsOfPart(situation, part);
       const bare =
         part.node === undefined ? [] : nodesWithout(cluster, nets, [part.name]).filter((name) => name === part.node);
-      if (bare.length > 0)
+      if (bare.length > 0) {
         return `Give ${part.node!} a standby interface on network ${nets.join(', ')}, connected to a different switch.`;
+      }
       const otherwise =
         part.kind === 'trunk' ? `Add a second uplink in parallel with ${part.name}.` : STANDBY_AND_TARGET_FIX;
       return targetsFix(cluster, nets) ?? otherwise;
@@ -172,8 +174,9 @@ function routedNetFix(situation: WhatIfSituation, part: AuditCaseResult['parts']
   if (net === undefined) return null;
   const members = cluster.nodes.filter((node) => node.nets.some((own) => own.net === net));
   const nics = part.kind === 'switch' ? wiring.switches[part.name]!.nics : [];
-  if (nodesWithout(cluster, [net], nics).length > 1)
+  if (nodesWithout(cluster, [net], nics).length > 1) {
     return `Connect the nodes of network ${net} to different switches, or give each a bond that spans two switches.`;
+  }
   const blind = members.filter(({ name }) => pingTargetsOf(cluster, name, net).length === 0).map(({ name }) => name);
   return blind.length > 0
     ? `Add a ping target, such as the node's gateway, to ${blind.join(' and ')} on network ${net}, so that baton can tell which nodes still reach the clients.`
@@ -185,8 +188,9 @@ function currentStateFix({ cluster, deviations }: WhatIfSituation, lost: Readonl
   const stopped = cluster.packages.find(
     ({ name, stopAfterMoves = Infinity }) => lost.has(name) && (deviations.failovers[name] ?? 0) >= stopAfterMoves,
   );
-  if (stopped)
+  if (stopped) {
     return `Package ${stopped.name} has reached its limit of failovers (stopAfterMoves). Run: baton package reset-failed ${stopped.name}`;
+  }
   const failing = deviations.failingChecks.find((it) => it.kind === 'required' && lost.has(it.package));
   return failing
     ? `Repair ${failing.node}, where a required health check of package ${failing.package} is failing.`
@@ -211,8 +215,9 @@ function packagesFix(cluster: Cluster, lost: ReadonlySet<string>): string {
       onLeaseLoss !== 'reboot' &&
       nodes.some((node) => storageFenceAgentNames(cluster, node).length === 0),
   );
-  if (unguarded)
+  if (unguarded) {
     return `Configure a fence agent that cuts power or storage, or set "onLeaseLoss: reboot" for ${unguarded}.`;
+  }
   const heavy = names(({ nodes }) =>
     cluster.nodes.some(({ name, capacity }) => nodes.includes(name) && capacity !== undefined),
   );
@@ -248,10 +253,11 @@ function netsOfPart(
   { cluster, wiring }: WhatIfSituation,
   { kind, name, node }: AuditCaseResult['parts'][number],
 ): string[] {
-  if (kind === 'trunk')
+  if (kind === 'trunk') {
     return wiring.segments
       .filter(({ bridges, hub }) => bridges.some(({ bridge }) => wiring.trunks[name]!.includes(`${bridge}-${hub}`)))
       .flatMap(({ nets }) => nets);
+  }
   const nets = cluster.nodes.find((one) => one.name === node)?.nets ?? [];
   return nets
     .filter(({ primary, standby }) =>
@@ -311,27 +317,30 @@ function heartbeatFindings(
     );
   const isDown = `${downNics.join(', ')} ${downNics.length === 1 ? 'is' : 'are'} down now`;
   const repair = `Repair ${downNics.join(', ')}.`;
-  if (privates.every(isBroken))
+  if (privates.every(isBroken)) {
     return finding(`${isDown}, so some heartbeats depend entirely on the public network.`, repair);
+  }
   const showing = singles.filter(
     ({ rerouted, parts }) => rerouted.length > 0 && !['daemon', 'node', 'service'].includes(parts[0]!.kind),
   );
   if (showing.length === 0) return [];
-  if (downNics.length > 0)
+  if (downNics.length > 0) {
     return finding(
       `${isDown}. After one more fault, heartbeats would depend entirely on the public network.`,
       repair,
       showing,
     );
+  }
   // If the loss of a direct cable harms a service, `servicesLost` reports that.
   if (privates.length === 1 && heartbeatCables(cluster).length === 1) return [];
   const alone = 'heartbeats depend entirely on the public network.';
-  if (privates.length === 1)
+  if (privates.length === 1) {
     return finding(
       `There is only one private heartbeat network, ${privates[0]!}. If it fails, ${alone}`,
       SECOND_NET_FIX,
       showing,
     );
+  }
   const all = privates.join(', ');
   const shared = showing.every(({ parts }) => parts[0]!.kind === 'card') ? 'network card' : 'switch';
   return finding(

@@ -51,12 +51,13 @@ export async function runAuditCases(
       onAnswer: recordResult,
       ...(signal && { signal }),
     });
-  } else
+  } else {
     for (let order = next(); order !== null && !signal?.aborted; order = next()) {
       recordResult(await runTask(order));
       // Yield to the event loop, because the simulator never waits and the process would otherwise not notice Ctrl+C.
       await setImmediate();
     }
+  }
   signal?.throwIfAborted();
   return caseResults;
 }

@@ -41,17 +41,21 @@ export function buildSimulationModel(situation: WhatIfSituation): SimulationMode
   const { cluster, wiring, file } = situation;
   const assumed = [...wiring.assumed];
   const programmed = packagesWithPrograms(cluster).map(({ name }) => name);
-  if (programmed.length > 0)
+  if (programmed.length > 0) {
     assumed.push(
       `the programs of ${programmed.join(', ')} are assumed to work on every node, and to start and stop within 20 ms (add their real start and stop times to each outage)`,
     );
-  for (const { name, nodes } of cluster.packages.filter(hasLeaderCheck))
-    if (situation.from === 'file')
+  }
+  for (const { name, nodes } of cluster.packages.filter(hasLeaderCheck)) {
+    if (situation.from === 'file') {
       assumed.push(`${nodes[0]!} is assumed to be the node that passes the leader health check of package ${name}`);
-  for (const name of Object.keys(situation.deviations.failovers))
+    }
+  }
+  for (const name of Object.keys(situation.deviations.failovers)) {
     assumed.push(
       `the failover delay (back-off) of package ${name} is assumed to have expired; because the package failed over recently, a real failover may start up to a minute later`,
     );
+  }
   const used = usedAddresses(cluster);
   const targets: Record<string, string> = {};
   const clients: Topology['clients'] = {};
@@ -153,11 +157,13 @@ function addressesToProbe(cluster: Cluster, segment: NetworkSegment, assumed: st
     .filter(({ net, prefix }) => nets.includes(net) && !behindRouter.includes(prefix.address))
     .map(({ prefix }) => prefix.address);
   const onLink = floating.filter((address) => prefixes.some((prefix) => prefixContains(prefix, address)));
-  for (const address of floating)
-    if (!onLink.includes(address))
+  for (const address of floating) {
+    if (!onLink.includes(address)) {
       assumed.push(
         `${address} is outside the subnets of its network, so the simulator assumes that clients can reach it whenever a node answers for it`,
       );
+    }
+  }
   const serves = cluster.nets.some(({ name, heartbeat }) => nets.includes(name) && heartbeat !== 'private');
   return [...onLink, ...(serves ? prefixes.map(({ address }) => address) : [])];
 }
@@ -210,8 +216,9 @@ function withArbiter(
   // Simulate the whole etcd cluster as one member. Prefer a member that does not run on a baton node, because it would
   // fail with that node.
   const address = hosts.find((host) => !isNode(host)) ?? hosts[0]!;
-  if (hosts.some(isNode) && nodesHostingArbiter(cluster).length === 0)
+  if (hosts.some(isNode) && nodesHostingArbiter(cluster).length === 0) {
     assumed.push('the etcd arbiter is assumed to keep working even if the etcd members that run on cluster nodes fail');
+  }
   const quorum = quorumAt(file, address);
   if (targets[address] !== undefined) return { quorum, arbiter: targets[address] };
   const onLink = isNode(address)
@@ -238,10 +245,11 @@ function withArbiter(
     Object.entries(clients).find(
       ([, client]) => client.switch === segmentForArbiter.hub && client.addresses.length > 0,
     ) ?? [];
-  if (host === undefined)
+  if (host === undefined) {
     throw new FaultError(
       `the simulator needs a free address on network ${segmentForArbiter.nets[0]!} for the arbiter, but the subnet has none`,
     );
+  }
   return { quorum: quorumAt(file, guest!.addresses[0]!.split('/')[0]!), arbiter: host };
 }
 
@@ -268,10 +276,11 @@ function withFences(
     fenceAgentEffectOnAddresses(agent) === 'node' || agent.cuts === 'storage' ? [i] : [],
   );
   const who = fencingAgents.map((i) => names[i]!).join(', ');
-  if (who !== '')
+  if (who !== '') {
     assumed.push(
       `the fence agents (${who}) are assumed to succeed within ${FENCE_TAKES_MS / 1000} s, and to cut ${cluster.fenceAgents.some(({ cuts }) => cuts) ? 'what their "cuts" setting specifies' : 'the power'}`,
     );
+  }
   return {
     // Leave out the agents that only decide whether fencing may proceed and fence no node themselves. They are assumed
     // to let the next agent act.

@@ -86,11 +86,12 @@ export async function predictFaultImpact(
       ...(options.signal && { signal: options.signal }),
     });
     options.signal?.throwIfAborted();
-    if (result.report.broken !== undefined)
+    if (result.report.broken !== undefined) {
       throw new SimulationError(
         sortedFaults.map(({ fault }) => fault),
         result.report.broken,
       );
+    }
     runs.push(result);
   }
   const outcomes = runs.map((one) => computeOutcome(situation, one));

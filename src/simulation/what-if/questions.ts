@@ -78,20 +78,22 @@ export async function askQuestions(
   };
   const servers = [...new Set(packages.flatMap(({ pkg }) => pkg.nodes))];
   const lastOf = ({ pkg }: QuestionedPackage): string => pkg.nodes.findLast((node) => node !== preferredNode(pkg))!;
-  for (const last of new Set(packages.map(lastOf)))
+  for (const last of new Set(packages.map(lastOf))) {
     await inNewCluster(async (trial) => {
       const asked = trial.running().filter((it) => lastOf(it) === last);
       const off = servers.filter((node) => node !== last);
       const hasQuorum = await leaveLastServer(trial, asked, off, last);
       for (const it of asked) record(it, { lastServer: { last, off, serves: trial.ownerOf(it) === last, hasQuorum } });
     });
+  }
   await inNewCluster(async (trial) => {
     for (const it of trial.running()) record(it, { move: await moveToEachNode(trial, it) });
   });
-  if (packages.some(({ serviceChecks }) => serviceChecks.length > 0))
+  if (packages.some(({ serviceChecks }) => serviceChecks.length > 0)) {
     await inNewCluster(async (trial) => {
       for (const [it, deadService] of await killServices(trial)) record(it, { deadService });
     });
+  }
 }
 
 /** Cuts the power of the other servers one after another, and returns whether the last one has a quorum. */
@@ -178,8 +180,9 @@ class Trial {
       this.lab.forget(fault);
       await this.lab.injectFault(fault);
     }
-    for (const it of this.#packages)
+    for (const it of this.#packages) {
       for (const { node, nth, needs } of it.remoteChecks) if (needs === off) this.failCheck(it, node, nth);
+    }
   }
 
   /** Runs until the condition holds, or for as long as any failover can take. */

@@ -77,20 +77,24 @@ async function replayOperatorCommands(
     if (code !== 0) wrong.push(`${node}: ${command.join(' ')}: ${stderr.trim()}`);
   };
   const status = await lab.status(firstNode!);
-  for (const [name, node] of Object.entries(deviations.holders))
-    if (status?.packages.find((pkg) => pkg.name === name)?.node !== node)
+  for (const [name, node] of Object.entries(deviations.holders)) {
+    if (status?.packages.find((pkg) => pkg.name === name)?.node !== node) {
       await runCommand(firstNode!, 'package', 'move', name, '--to', node);
+    }
+  }
   for (const name of deviations.stopped) await runCommand(firstNode!, 'package', 'halt', name);
   for (const name of deviations.disabled) await runCommand(firstNode!, 'package', 'disable', name);
-  for (const { node, net, nic } of deviations.carried)
+  for (const { node, net, nic } of deviations.carried) {
     if (
       !isDown(
         deviations,
         node,
         cluster.nodes.find((one) => one.name === node)?.nets.find((one) => one.net === net)?.primary,
       )
-    )
+    ) {
       await runCommand(node, 'link', 'switch', '--net', net, '--to', nic);
+    }
+  }
   for (const { node, nic } of deviations.locked) await runCommand(node, 'link', 'lock', nic);
   for (const node of deviations.halted) await runCommand(firstNode!, 'node', 'halt', node, '--force');
   for (const command of deviations.stilled ?? []) await runCommand(firstNode!, ...command);
@@ -212,21 +216,28 @@ async function differences(
     const found = status?.packages.find((pkg) => pkg.name === name)?.node ?? null;
     return found === node ? [] : [`package ${name} runs on ${node}, but on ${found ?? 'no node'} in the simulator`];
   });
-  for (const name of deviations.stopped)
-    if (status?.packages.find((pkg) => pkg.name === name)?.state !== 'halted')
+  for (const name of deviations.stopped) {
+    if (status?.packages.find((pkg) => pkg.name === name)?.state !== 'halted') {
       wrong.push(`package ${name} is stopped, but it runs in the simulator`);
-  for (const { node, package: name } of deviations.bans)
-    if (!status?.packages.find((pkg) => pkg.name === name)?.barred?.includes(node))
+    }
+  }
+  for (const { node, package: name } of deviations.bans) {
+    if (!status?.packages.find((pkg) => pkg.name === name)?.barred?.includes(node)) {
       wrong.push(`package ${name} is banned from ${node}, but the ban is missing in the simulator`);
-  for (const [node, tests] of Object.entries(deviations.failedTests ?? {}))
-    for (const test of tests.filter((it) => it.endsWith('-route')))
+    }
+  }
+  for (const [node, tests] of Object.entries(deviations.failedTests ?? {})) {
+    for (const test of tests.filter((it) => it.endsWith('-route'))) {
       wrong.push(
         `${describeReason({ code: 'test-failed', node, test })}, so it could not serve remote clients, but it can in the simulator`,
       );
+    }
+  }
   const found = status?.membership?.coordinator ?? null;
-  if (deviations.coordinator !== null && found !== deviations.coordinator)
+  if (deviations.coordinator !== null && found !== deviations.coordinator) {
     wrong.push(
       `the coordinator is ${deviations.coordinator}, but in the simulator ${found === null ? 'there is none' : `it is ${found}`}`,
     );
+  }
   return wrong;
 }

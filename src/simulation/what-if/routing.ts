@@ -127,13 +127,15 @@ export function withRouter(
     const name = 'client' in clients ? `remote${i + 1}` : 'client';
     if (probes.length > 0) clients[name] = { switch: hub, addresses, probes, tcp: [], stuck: false };
     const hosts = Object.values(clients).flatMap((one) => (one.switch === hub ? one.addresses : []));
-    for (const address of new Set([...stationary, ...hosts.map((one) => one.split('/')[0]!)]))
+    for (const address of new Set([...stationary, ...hosts.map((one) => one.split('/')[0]!)])) {
       router.routes.push(`${address} dev ${hub} metric ${i + 1}`);
-    for (const { node, primary } of own.filter((one, n) => own.findIndex((it) => it.node === one.node) === n))
+    }
+    for (const { node, primary } of own.filter((one, n) => own.findIndex((it) => it.node === one.node) === n)) {
       (routes[node] ??= []).push(
         `${gateway} dev ${primary}`,
         ...[gateway, 'fe80::1'].map((via) => `default via ${via} dev ${primary} metric ${i + 1} onlink`),
       );
+    }
   }
   return { router, routes, ...provider };
 }

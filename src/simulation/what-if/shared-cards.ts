@@ -59,10 +59,11 @@ function sharedCards(cluster: Cluster, bondPorts: readonly KnownPort[]): string[
 function withSiblings(given: Readonly<Record<string, readonly string[]>>, cards: readonly string[][]): Switches {
   const switches = Object.fromEntries(Object.entries(given).map(([name, nics]) => [name, [...nics]]));
   const isListed = (nic: string): boolean => Object.values(given).some((nics) => nics.includes(nic));
-  for (const card of cards)
+  for (const card of cards) {
     Object.values(switches)
       .find((nics) => nics.some((nic) => card.includes(nic)))
       ?.push(...card.filter((nic) => !isListed(nic)));
+  }
   return switches;
 }
 

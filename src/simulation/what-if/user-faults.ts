@@ -114,28 +114,33 @@ function findFaultProblem(situation: WhatIfSituation, fault: Fault, text: string
   const arbiter = arbiterKind(cluster);
   if (isArbiterFault(fault)) {
     if (arbiter === null) return 'this cluster has no arbiter';
-    if (isDiskOnlyFault(fault) && arbiter !== 'disk')
+    if (isDiskOnlyFault(fault) && arbiter !== 'disk') {
       return `the fault ${fault.fault} needs a disk arbiter, but this cluster uses ${arbiter === 'etcd' ? 'etcd' : 'a tie-breaker'}`;
+    }
     if ('member' in fault) return 'what-if treats all members of the arbiter as one. Leave out the member.';
   }
   if (fault.fault.startsWith('serial-') && !known['serial line']) return 'this cluster has no serial line';
   if (isProviderFault(fault) && !known['provider addresses']) return 'no package in this cluster has providerAddresses';
-  if (fault.fault === 'provider-reassign' && !known['provider addresses']!.includes(fault.address))
+  if (fault.fault === 'provider-reassign' && !known['provider addresses']!.includes(fault.address)) {
     return among('provider address', fault.address, 'provider addresses');
-  if (fault.fault === 'router-off' && !cluster.nets.some(({ routed }) => routed))
+  }
+  if (fault.fault === 'router-off' && !cluster.nets.some(({ routed }) => routed)) {
     return 'this cluster has no routed network';
-  if (fault.fault === 'bgp-off')
+  }
+  if (fault.fault === 'bgp-off') {
     return known['routing daemons']
       ? among('node with a routing daemon', fault.node, 'routing daemons')
       : 'no package in this cluster depends on a routing daemon';
+  }
   const ends = 'groups' in fault ? fault.groups.flat() : fault.fault === 'block' ? [fault.from, fault.to] : [];
   const unknownNode = ends.find((end) => end !== 'arbiter' && !known['nodes']!.includes(end));
   if (unknownNode !== undefined) return unknownNameMessage('node', unknownNode, [...known['nodes']!, 'arbiter']);
   if (ends.includes('arbiter') && arbiter === null) return 'this cluster has no arbiter';
-  if (fault.fault === 'service-off' && !known['packages with checks']?.includes(fault.package))
+  if (fault.fault === 'service-off' && !known['packages with checks']?.includes(fault.package)) {
     return known['packages with checks']
       ? unknownNameMessage('package with checks', fault.package, known['packages with checks'])
       : 'no package in this cluster has health checks';
+  }
   if (fault.fault === 'service-off' && fault.nth !== undefined) {
     const { checks = [] } = cluster.packages.find(({ name }) => name === fault.package)!;
     if (fault.nth > checks.length) return `package ${fault.package} has no health check number ${fault.nth}`;
@@ -145,10 +150,11 @@ function findFaultProblem(situation: WhatIfSituation, fault: Fault, text: string
   const namesRouters = 'switch' in fault && wiring.switches[fault.switch]?.isRouters === true;
   if (isInModel && !namesRouters) return null;
   if ('switch' in fault) return among('switch', fault.switch, 'switches');
-  if ('trunk' in fault && fault.trunk !== undefined)
+  if ('trunk' in fault && fault.trunk !== undefined) {
     return known['trunks']
       ? unknownNameMessage('trunk', fault.trunk, known['trunks'])
       : 'this cluster has no trunk between switches, because no network is known to have more than one switch';
+  }
   if ('client' in fault) return among('target', fault.client, 'targets');
   if ('device' in fault) return among('fence device', fault.device, 'fence devices');
   return null;

@@ -86,8 +86,9 @@ function unmonitoredWarnings(pkg: Package): string[] {
  */
 function cyclicPlans({ packages, nodes }: Cluster): string[] {
   const backupOf = new Map<string, string[]>();
-  for (const { nodes: order } of packages)
+  for (const { nodes: order } of packages) {
     if (order.length > 1) backupOf.set(order[0]!, [...(backupOf.get(order[0]!) ?? []), order[1]!]);
+  }
   const reported = new Set<string>();
   return nodes.flatMap(({ name }) => {
     const circle = findCycle(name, backupOf);
@@ -152,34 +153,42 @@ function timeouts({ timing, nets, nodes, packages, quorum, fenceAgents }: Cluste
   const found: string[] = [];
   const onlyPublic = nets.filter(({ heartbeat }) => heartbeat === 'private').length === 0;
   const mayHaveStandby = nets.some(({ routed }) => !routed);
-  if (packages.length > 0 && nodes.length > 1 && onlyPublic && mayHaveStandby && foundMs > nodeTimeoutMs)
+  if (packages.length > 0 && nodes.length > 1 && onlyPublic && mayHaveStandby && foundMs > nodeTimeoutMs) {
     found.push(
       `Detecting an interface that drops traffic takes ${show(foundMs)} (poll, pollMisses), but a node is declared offline after ${show(nodeTimeoutMs)} (nodeTimeout). Packages will move to another node before the standby interface is tried. Increase nodeTimeout or reduce poll.`,
     );
+  }
   for (const { name, upDelayMs, flapWindowMs } of nets.filter(({ routed }) => !routed)) {
-    if (upDelayMs < foundMs)
+    if (upDelayMs < foundMs) {
       found.push(
         `On network ${name}, upDelay (${show(upDelayMs)}) is shorter than the time needed to detect a failed interface (${show(foundMs)}). Addresses can move back to an interface that is still faulty. Increase upDelay.`,
       );
-    if (flapWindowMs <= upDelayMs)
+    }
+    if (flapWindowMs <= upDelayMs) {
       found.push(
         `On network ${name}, flapWindow (${show(flapWindowMs)}) is not longer than upDelay (${show(upDelayMs)}), so baton can never detect a flapping link. Increase flapWindow.`,
       );
+    }
   }
-  if (typeof quorum === 'object' && quorum.arbiter !== undefined && quorum.startWaitMs < 2 * nodeTimeoutMs)
+  if (typeof quorum === 'object' && quorum.arbiter !== undefined && quorum.startWaitMs < 2 * nodeTimeoutMs) {
     found.push(
       `startWait (${show(quorum.startWaitMs)}) is less than twice nodeTimeout (${show(2 * nodeTimeoutMs)}), so a node that boots slightly earlier than the others forms the cluster without them. Increase startWait.`,
     );
-  for (const { timeoutMs } of fenceAgents)
-    if (timeoutMs < nodeTimeoutMs)
+  }
+  for (const { timeoutMs } of fenceAgents) {
+    if (timeoutMs < nodeTimeoutMs) {
       found.push(
         `The timeout of a fence agent (${show(timeoutMs)}) is shorter than nodeTimeout (${show(nodeTimeoutMs)}), so baton may give up before a slow fence device answers. Increase the agent's timeout.`,
       );
-  for (const { name, movesWindowMs } of packages)
-    if (movesWindowMs < 10 * nodeTimeoutMs)
+    }
+  }
+  for (const { name, movesWindowMs } of packages) {
+    if (movesWindowMs < 10 * nodeTimeoutMs) {
       found.push(
         `The movesWindow of package ${name} (${show(movesWindowMs)}) is less than ten times nodeTimeout (${show(10 * nodeTimeoutMs)}). That is too short for the movesMax limit to stop repeated failbacks, and the delay between repeated failovers is at most ${show(movesWindowMs)}. Increase movesWindow.`,
       );
+    }
+  }
   return found;
 }
 

@@ -79,10 +79,11 @@ export function inferWiring(cluster: Cluster, connectivity: readonly Connectivit
     }
   }
   const uplinks = Object.keys(wiring.trunks);
-  if (uplinks.length > 0)
+  if (uplinks.length > 0) {
     assumed.push(
       `on a network with several switches, each switch is assumed to reach the clients and ping targets through one uplink (${uplinks.join(', ')})`,
     );
+  }
   return wiring;
 }
 
@@ -92,11 +93,15 @@ export function inferWiring(cluster: Cluster, connectivity: readonly Connectivit
  */
 function segmentsOf(cluster: Cluster): string[][] {
   const segments = cluster.nets.map(({ name }) => [name]);
-  for (const { nets } of cluster.nodes)
-    for (const nodeNet of nets)
-      for (const other of nets)
-        if (nodeNet !== other && nodeNet.standby.some((nic) => other.standby.includes(nic)))
+  for (const { nets } of cluster.nodes) {
+    for (const nodeNet of nets) {
+      for (const other of nets) {
+        if (nodeNet !== other && nodeNet.standby.some((nic) => other.standby.includes(nic))) {
           merge(segments, nodeNet.net, other.net);
+        }
+      }
+    }
+  }
   return segments;
 }
 

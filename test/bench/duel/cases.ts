@@ -40,8 +40,10 @@ export function duelCases(): DuelCase[] {
     { kind: 'firewall', host: 'beta' },
   ];
   const cases = [...combined, ...ONE_WAY_FAULTS.flatMap(onEachNode)].map((fault) => caseOf([fault]));
-  for (const [i, first] of combined.entries())
-    for (const second of combined.slice(i + 1).filter(({ host }) => host !== first.host))
+  for (const [i, first] of combined.entries()) {
+    for (const second of combined.slice(i + 1).filter(({ host }) => host !== first.host)) {
       cases.push(caseOf([first], [second]), caseOf([second], [first]), caseOf([first, second]));
+    }
+  }
   return cases;
 }

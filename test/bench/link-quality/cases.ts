@@ -40,8 +40,9 @@ function harmless(title: string, inject: QualityCase['inject']): QualityCase {
 
 /** Stopping the daemon starves it whatever its priority is, and leaves the processors to the rest of the lab. */
 async function starveDaemon(site: QualitySite, forS: number): Promise<void> {
-  for (const until = site.lab.now() + forS * 1000; site.lab.now() < until; await sleep(STALL_MS + RUN_MS))
+  for (const until = site.lab.now() + forS * 1000; site.lab.now() < until; await sleep(STALL_MS + RUN_MS)) {
     await site.inject(`freeze-for alpha ${STALL_MS}ms`);
+  }
 }
 
 export const QUALITY_CASES: Readonly<Record<string, QualityCase>> = {

@@ -51,8 +51,9 @@ async function startBaton(site: QualitySite): Promise<void> {
     'a healthy cluster',
     async () => {
       await sleep(500);
-      if (nodes.slice(1).includes(lab.currentOwner(VIRTUAL_IP) ?? ''))
+      if (nodes.slice(1).includes(lab.currentOwner(VIRTUAL_IP) ?? '')) {
         await lab.runCommand('alpha', ['package', 'move', 'web', '--to', 'alpha']);
+      }
       const statuses = await Promise.all(nodes.map((node) => lab.status(node)));
       const areUp = statuses.every((status) => status?.nics.every(({ health }) => health === 'up'));
       return areUp && lab.currentOwner(VIRTUAL_IP) === 'alpha';
@@ -75,8 +76,9 @@ async function reportedFaults({ lab, nodes }: QualitySite): Promise<LinkFaultSta
 async function observeBaton(site: QualitySite, { action }: QualityCase, figures: RunFigures): Promise<boolean> {
   const faults = await reportedFaults(site);
   if (action && faults.some(action.isCulprit)) figures.alarmS ??= site.lab.now() / 1000;
-  for (const fault of faults)
+  for (const fault of faults) {
     if (fault.kind === 'interface' && !action?.isCulprit(fault)) figures.failures.push(`${fault.nic} was blamed`);
+  }
   const moves = site.lab
     .journal()
     .filter(({ at, event }) => at > 0 && (event === 'switch-started' || event === 'placed'))

@@ -42,7 +42,8 @@ export function missedBudgets({ name, program, runs }: CaseFigures): string[] {
   const missed = runs.flatMap(({ failures }, i) => [...new Set(failures)].map((text) => `run ${i + 1}: ${text}`));
   const { action } = QUALITY_CASES[name]!;
   const seconds = Math.max(medianSeconds(runs, 'alarmS'), medianSeconds(runs, 'moveS'));
-  if (program === 'baton' && action && seconds > action.withinS)
+  if (program === 'baton' && action && seconds > action.withinS) {
     missed.push(`not located and moved within ${action.withinS} s`);
+  }
   return missed.map((text) => `${name}, ${program}: ${text}`);
 }

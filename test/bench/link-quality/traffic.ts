@@ -42,14 +42,16 @@ function flood(address: string, megabits: number): void {
 const [role, address, how, seconds] = process.argv.slice(2) as [string, string, string, string];
 const transfer = how === 'send' ? send : receive;
 setTimeout(() => process.exit(), Number(seconds) * 1000);
-if (role === 'flood') flood(address, Number(how));
-else if (role === 'listen')
+if (role === 'flood') {
+  flood(address, Number(how));
+} else if (role === 'listen') {
   createServer((socket) => transfer(socket.on('error', () => socket.destroy()))).listen(PORT, address, () =>
     process.stdout.write('0\n'),
   );
-else
+} else {
   transfer(
     connect(PORT, address)
       .on('error', () => process.exit(1))
       .on('close', () => process.exit(1)),
   );
+}

@@ -49,8 +49,9 @@ describe.skipIf(!asRoot)('a gateway pair (needs root)', { timeout: 200_000 }, ()
     provider = new Namespace('gateway', 'provider');
     provider.ip('link add name wan address 02:00:00:00:02:54 up type bridge mcast_snooping 0');
     provider.run('sysctl', 'net.ipv6.conf.all.forwarding=1', 'net.ipv6.conf.wan.accept_dad=0');
-    for (const address of [`${ROUTER}/24`, FAR_4, 'fe80::1/64', '2001:db8::254/64', FAR_6])
+    for (const address of [`${ROUTER}/24`, FAR_4, 'fe80::1/64', '2001:db8::254/64', FAR_6]) {
       provider.ip(`address add ${address} dev wan`);
+    }
     for (const name of PAIR) {
       servers.spaces[name].ip(`link add eth1 up type veth peer name ${name} netns ${provider.name}`);
       servers.spaces[name].run('sysctl', 'net.ipv4.ip_forward=1', 'net.ipv6.conf.all.forwarding=1');

@@ -112,10 +112,11 @@ describe.skipIf(!asRoot)('baton init and baton join (needs root)', { timeout: 20
 
   test('baton join loses no ping, can be repeated, and makes beta take over from a failed service', async () => {
     const lost = await servers.lostPingsDuring(async () => {
-      for (let run = 0; run < 2; run++)
+      for (let run = 0; run < 2; run++) {
         expect(await servers.succeed('beta', 'baton join alpha')).toMatch(
           /A failed server[^]*A failed service[^]*Not protected against:\n {2}- Split brain[^]*--tie-breaker\n$/,
         );
+      }
     });
     expect([lost, servers.textOf('beta')]).toEqual([0, servers.textOf('alpha')]);
     await servers.fail('alpha', 'baton init 10.77.0.101', `other virtual IPs (${VIP})`);

@@ -102,8 +102,9 @@ describe.skipIf(!asRoot)('a link monitor (needs root)', { timeout: 200_000 }, ()
     const file = servers.textOf('beta');
     const { code, text } = await servers.on('beta', `baton init ${VIP} > $OWN/etc/lines`);
     expect([code, servers.textOf('beta'), servers.holders()]).toEqual([1, file, []]);
-    if (text.includes('delete the key "timing"'))
+    if (text.includes('delete the key "timing"')) {
       writeFileSync(servers.fileOf('beta'), file.replace(/^timing: .*\n/m, ''));
+    }
     appendFileSync(servers.fileOf('beta'), servers.textOf('beta', 'lines'));
     expect(await servers.succeed('beta', 'baton apply')).toMatch(/restarts on all nodes.*nftables.*\n.*sysctls/);
     await expect.poll(() => servers.holders(), { timeout: 30_000 }).toEqual(['beta']);

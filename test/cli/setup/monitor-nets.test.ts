@@ -21,8 +21,9 @@ const surveyOf = (...addresses: string[]): HostNetworkSurvey => ({
 /** Returns the monitor after each of the hosts has joined, with the notes of the last one. */
 function monitorOf(first: HostNetworkSurvey, ...others: HostNetworkSurvey[]) {
   let text = draftMonitor(OPTIONS, forMonitor(first, false).nets);
-  for (const [i, survey] of others.entries())
+  for (const [i, survey] of others.entries()) {
     ({ text } = addNodeToConfig(text, parseCluster(text), `host${i + 2}`, forMonitor(survey, false))!);
+  }
   const cluster = parseCluster(text);
   const last = { node: `host${others.length + 1}`, survey: others.at(-1) ?? first };
   return { cluster, notes: notesOnMonitorNode({ cluster, ...last, wantsStandby: false, pauseCause: null }) };

@@ -58,8 +58,9 @@ describe.skipIf(kernelLabUnavailableReason() !== null)('the removal of baton', {
     expect(onAlpha('nft list tables')).toBe('table inet own\n');
     onAlpha(`ip address add ${VIP} dev eth0`);
     expect(cleanUp()).toBe('');
-    for (const address of [VIP, '10.77.0.1'])
+    for (const address of [VIP, '10.77.0.1']) {
       await expect.poll(() => lab.reaches('client', address), PATIENTLY).toBe(true);
+    }
   });
 
   it('leaves the addresses in service in maintenance mode', async () => {

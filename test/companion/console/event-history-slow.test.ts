@@ -62,8 +62,9 @@ describe('a series of faults observed from gamma', () => {
       await lab.runUntil(lab.now() + 4000);
       const status = (await lab.status('gamma'))!;
       const journal = lab.journal().filter(({ node }) => node === 'gamma');
-      for (const line of journal.slice(processed))
+      for (const line of journal.slice(processed)) {
         past.addLogLine({ ...line, at: line.at + status.now - lab.now(), time: '2030-01-01T00:00:00Z' });
+      }
       processed = journal.length;
       past.addStatusChanges(status);
       snapshots.push(consoleSnapshot(lab.clusterOf('gamma'), status));
@@ -152,8 +153,9 @@ describe('the event history', () => {
 
   test('events from before a reboot are positioned by wall-clock time, and later events ignore clock changes', () => {
     const past = new EventHistory();
-    for (const one of [line(900_000, 100), line(5000, 160, { event: 'node-started' }), line(6000, 20)])
+    for (const one of [line(900_000, 100), line(5000, 160, { event: 'node-started' }), line(6000, 20)]) {
       past.addLogLine(one);
+    }
     expect(past.all.map(({ at }) => at)).toEqual([-55_000, 5000, 6000]);
   });
 

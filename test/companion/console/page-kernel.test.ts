@@ -37,8 +37,9 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
   const verdict = (page: Page, text: string | RegExp): Promise<void> => waitForText(page, '#verdict h2', text);
   const runAdminAction = async (title: string, dryRun: RegExp, fields: Record<string, string> = {}): Promise<void> => {
     await ann.getByRole('button', { name: title, exact: true }).click();
-    for (const [id, value] of Object.entries(fields))
+    for (const [id, value] of Object.entries(fields)) {
       await (id === '#to' ? ann.selectOption(id, value) : ann.fill(id, value));
+    }
     await waitForText(ann, '#outcome', dryRun);
 
     await ann.click('#confirm');
@@ -203,8 +204,9 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
     async () => {
       await runAdminAction('Move mail', /gamma/, { '#to': 'gamma' });
       await waitForText(bob, '#packages [data-key=mail] .holder', 'gamma');
-      for (const page of [ann, bob])
+      for (const page of [ann, bob]) {
         await waitForText(page, '#events', 'The request "move mail to gamma" by Ann succeeded');
+      }
       await runAdminAction('Lock web', /dry run: .*web/, { '#reason': SCREENSHOT_FOLDER ? 'new index' : HOSTILE });
       await waitForText(bob, '#events', `Ann locked package web: ${SCREENSHOT_FOLDER ? 'new index' : HOSTILE}`);
       expect(await bob.locator('main img').count()).toBe(0);

@@ -11,7 +11,7 @@ test('the web console receives the events that only another node knows of, inclu
   const page = await startSimulatedConsole(lab, 'alpha');
   onTestFinished(() => page.close());
   const sent = ['program', 'hook', 'relay', 'provider', 'connections-reset', 'from-a-later-version'];
-  for (const event of [...sent, 'committed', 'output'] as JournalEvent[])
+  for (const event of [...sent, 'committed', 'output'] as JournalEvent[]) {
     page.others['beta']!.past.addLogLine({
       time: new Date(0).toISOString(),
       at: 0,
@@ -19,6 +19,7 @@ test('the web console receives the events that only another node knows of, inclu
       event,
       cause: 'done',
     });
+  }
 
   const history = new EventHistory();
   new PeerPoller({ cluster: page.cluster, node: 'alpha' }, history).pollDuePeers(await status('alpha'));

@@ -75,8 +75,9 @@ describe('access control', () => {
     expect(response.headers.get('content-security-policy')).toMatch(/^default-src 'none'; .*frame-ancestors 'none'$/);
     expect(response.headers.get('content-security-policy')).not.toMatch(/unsafe|http|\*/);
     expect(await response.text()).not.toMatch(/alpha|shop/);
-    for (const path of ['live', 'past', 'cause', 'hearing', 'what-if', 'audit', 'dry-run', 'confirm'])
+    for (const path of ['live', 'past', 'cause', 'hearing', 'what-if', 'audit', 'dry-run', 'confirm']) {
       expect((await post(path, `steer-${'0'.repeat(40)}`, MOVE)).status, path).toBe(401);
+    }
   });
 
   test('the metrics endpoint accepts a token only in the Authorization header', async () => {

@@ -55,8 +55,9 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
   const notes = async (node: string) =>
     (await ask(node, async (control) => {
       const found: string[] = [];
-      for await (const { event, cause, evidence } of control.events({ follow: false }))
+      for await (const { event, cause, evidence } of control.events({ follow: false })) {
         if (event === 'copy') found.push(`${cause}: ${String(evidence?.['text']).replace(site(), 'SITE')}`);
+      }
       return found;
     })) ?? [];
   const noted = (node: string, pattern: RegExp) =>
@@ -101,7 +102,9 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
       const prepare = `${privateTmpScript([folder, lab.pathOf(node, '..')])}\n${mounts(node)}`;
       systemd = new IsolatedSystemd({ daemon, log: at('log'), namespace: lab.namespaceOf(node), prepare });
       await systemd.booted();
-    } else spawn('ip', inside(node, `exec ${daemon}`), { stdio: 'ignore' });
+    } else {
+      spawn('ip', inside(node, `exec ${daemon}`), { stdio: 'ignore' });
+    }
   }
 
   beforeAll(async () => {

@@ -81,8 +81,9 @@ test.each([
 test('a corrupt version marker of a copied directory is treated as absent, and a marker in a newer format causes an error', () => {
   const whole = JSON.stringify(marker({ a: 1 }));
   expect(parseCopyMarker(whole)).toEqual(marker({ a: 1 }));
-  for (const text of ['', 'null', '7', whole.slice(0, -5), '{"version":1}', whole.replace('"a":1', '"a":"x"')])
+  for (const text of ['', 'null', '7', whole.slice(0, -5), '{"version":1}', whole.replace('"a":1', '"a":"x"')]) {
     expect(parseCopyMarker(text)).toBeNull();
+  }
   expect(() => parseCopyMarker('{"version":2}')).toThrow('format version 2');
 });
 
@@ -104,8 +105,9 @@ test('in any sequence of writes, file copies and lost version markers, no copy o
       here.mark = updateSourceMarker(lookAt(here), `${from} 1.1`);
       const kind = there.writes.length === 0 ? 'new' : 'changed';
       const changes = here.writes.join() === there.writes.join() ? [] : [{ kind, name: 'x' } as const];
-      if (wouldOverwriteTargetEdits(compareReplicaWithSource(lookAt(there), here.mark, `${from} 1.1`), changes))
+      if (wouldOverwriteTargetEdits(compareReplicaWithSource(lookAt(there), here.mark, `${from} 1.1`), changes)) {
         continue;
+      }
       expect(there.writes.filter((write) => !here.writes.includes(write))).toEqual([]);
       if (there.writes.length > 0 && changes.length > 0) copies++;
       there.writes = [...here.writes];

@@ -162,8 +162,9 @@ describe.skipIf(!canCreateNamespaces() || !fs.existsSync('/usr/bin/rsync'))(
         [here, `${here}~`],
         [there, here],
         [`${here}~`, there],
-      ])
+      ]) {
         fs.renameSync(from!, to!);
+      }
       web.epoch = '1.2';
       write('here', 'a', 'two');
       // The bind mount that replaces ssh has left its mount point in the mark.

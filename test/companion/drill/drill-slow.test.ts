@@ -81,8 +81,9 @@ describe('a live drill', () => {
         {},
         makeDrillScenario({ ...PACKAGE_WITH_PROGRAM, failover: 'manual' }),
       );
-      if (what === 'dies') await arrival().then(() => cluster.lab.injectFault({ fault: 'power-off', node: 'beta' }));
-      else
+      if (what === 'dies') {
+        await arrival().then(() => cluster.lab.injectFault({ fault: 'power-off', node: 'beta' }));
+      } else {
         await cluster.lab.injectFault({
           fault: 'program-fail',
           node: 'beta',
@@ -90,6 +91,7 @@ describe('a live drill', () => {
           command: 'start',
           code: '2',
         });
+      }
       expect((await end()).text).toMatch(/failed: .*the drill started web on alpha; web is running on alpha$/);
     },
   );

@@ -29,15 +29,19 @@ describe('a month of drills', () => {
       cluster.startCompanion('alpha');
       await cluster.pass(HOUR_MS);
       await operate('node unlock gamma');
-    } else if (day === MOVED) await operate('package move web --to gamma');
-    else if (day === POWER_LOST) {
+    } else if (day === MOVED) {
+      await operate('package move web --to gamma');
+    } else if (day === POWER_LOST) {
       await cluster.injectFor({ fault: 'power-off', node: 'gamma' }, 3000);
       await operate('package move web --to beta');
       cluster.startCompanion('gamma');
-    } else if (day === SLOW) await cluster.lab.injectFault(slow);
-    else if (day === SLOW + 1) await cluster.lab.clearFault(slow);
-    else if (day === CABLE_PULLED) await cluster.injectFor({ fault: 'cut', at: { node: 'beta', nic: 'eth0' } }, 1000);
-    else if (day === CUT_OFF) {
+    } else if (day === SLOW) {
+      await cluster.lab.injectFault(slow);
+    } else if (day === SLOW + 1) {
+      await cluster.lab.clearFault(slow);
+    } else if (day === CABLE_PULLED) {
+      await cluster.injectFor({ fault: 'cut', at: { node: 'beta', nic: 'eth0' } }, 1000);
+    } else if (day === CUT_OFF) {
       await cluster.until(() => cluster.lab.currentOwner(WEB_ADDRESS) === 'alpha');
       cluster.startCompanion('beta');
     }

@@ -103,8 +103,9 @@ export class SimulatedCluster {
 
   /** Notes in the uptime log that the node's daemon runs, as batond does every ten seconds. */
   markAlive(node: string): void {
-    if (this.#daemon(node).runs)
+    if (this.#daemon(node).runs) {
       this.#logs[node]!.push({ event: 'alive', ...this.#stamp(node, this.#daemon(node).now()) });
+    }
   }
 
   /**

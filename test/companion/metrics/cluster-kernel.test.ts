@@ -94,11 +94,12 @@ describe.skipIf(reason)(`metrics and support archive of a running cluster ${reas
     await prometheus.start(onAlpha('prometheus'), NODES);
     await Promise.all(NODES.map(start));
     // batond writes both files in the background, so an event reaches them some time after the control socket.
-    for (const path of [onAlpha('state/journal.jsonl'), onAlpha('baton.log')])
+    for (const path of [onAlpha('state/journal.jsonl'), onAlpha('baton.log')]) {
       await waitUntil(
         `the program's output is in ${path}`,
         () => !!readFileOrNull(path)?.includes('logs in with planted'),
       );
+    }
   });
   afterAll(async () => {
     ending.abort();
@@ -114,8 +115,9 @@ describe.skipIf(reason)(`metrics and support archive of a running cluster ${reas
     const files = await support('alive.tar.gz', ' --recordings');
     const { missing } = JSON.parse(files['contents.json']!) as SupportArchiveManifest;
     expect(missing.filter(({ name }) => name !== 'host/systemd-log.txt')).toEqual([]);
-    for (const name of ['events.txt', 'journal.jsonl', 'log.jsonl'])
+    for (const name of ['events.txt', 'journal.jsonl', 'log.jsonl']) {
       expect(files[name], name).toContain('logs in with *** and --token=***');
+    }
     expect(JSON.parse(files['status.json']!)).toMatchObject({ status: { node: 'alpha' } });
     expect(files['cluster.yaml']).toBe(files['cluster-in-force.yaml']);
     expect(files['host/addresses.txt']).toContain('10.77.0.100');

@@ -166,15 +166,17 @@ async function check(testCase: Case): Promise<string[]> {
   }
 
   await takeSteps(lab, ['wait 8']);
-  for (const [i, [fault, forS]] of steps.entries())
+  for (const [i, [fault, forS]] of steps.entries()) {
     await toggle(fault, i < steps.length - 1 ? forS : REPORTED_WITHIN_S + 3);
+  }
   for (const fault of [...active]) await toggle(fault, active.size > 1 ? 2 : 25);
   // A conflict is over after a minute without a sign of it.
   if (steps.some(([fault]) => fault === CONFLICT)) await takeSteps(lab, ['wait 60']);
   await notifiers.skip(60_000);
   await takeSteps(lab, ['wait 5']);
-  for (const [name, messages] of receivers)
+  for (const [name, messages] of receivers) {
     expect(unresolved(messages).length, explain(`${name} still has an open alert`, messages)).toBe(0);
+  }
   return [...owed];
 }
 

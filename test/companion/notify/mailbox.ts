@@ -32,10 +32,11 @@ export class Mailbox {
   async after(steps: readonly string[]): Promise<TimedMessage[]> {
     const { person } = this.notifiers.delivered;
     const before = person.length;
-    for (const step of steps)
+    for (const step of steps) {
       if (step === 'quiet') await this.notifiers.skip(INCIDENT_QUIET_PERIOD_MS);
       else if (step.startsWith('mail ')) this.notifiers.isMailServerUp = step === 'mail on';
       else await takeSteps(this.lab, [step]);
+    }
     return person.slice(before);
   }
 

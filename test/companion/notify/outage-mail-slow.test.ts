@@ -48,8 +48,9 @@ const SUBJECTS: Record<string, [outage: string[], recovery: string]> = {
 
 /** Returns the steps that end the outage: the advised command if there is one, and otherwise the repair of the faults. */
 function repairOf({ steps, command, on = 'beta', repair = [] }: Outage): string[] {
-  if (command?.startsWith('baton '))
+  if (command?.startsWith('baton ')) {
     return [...repair, ...command.split(' && ').map((it) => it.replace('baton', `${on}:`))];
+  }
   return steps.filter((step) => !/^wait |^\w+:/.test(step)).map((fault) => `heal ${fault}`);
 }
 

@@ -20,8 +20,9 @@ import { makeMessage, parseReceivers } from './samples.js';
 function sent(outbox: Outbox, wishes: NotifyFilter, now: number, ...messages: NotificationMessage[]): string[] {
   for (const one of messages) enqueueMessage(outbox, one);
   const all: string[] = [];
-  for (let one; (one = nextMessageToSend(outbox, wishes, now)) !== null; outbox.sending = null)
+  for (let one; (one = nextMessageToSend(outbox, wishes, now)) !== null; outbox.sending = null) {
     all.push(one.messages?.map(({ text }) => text).join('+') ?? one.text);
+  }
   return all;
 }
 const small = (text: string, at = 0): NotificationMessage => makeMessage('copy-done', text, at);

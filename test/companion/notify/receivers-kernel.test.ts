@@ -73,8 +73,9 @@ describe.skipIf(reason)(`notifications to real receivers ${reason ?? ''}`, () =>
     writeFileSync(at('smi.txt'), smi);
     const mibs = ['-M', at('none'), '-m', `${at('smi.txt')}:${besideMe('../../../docs/samples/BATON-MIB.txt')}`];
     const snmptrapd = ['env', `SNMP_PERSISTENT_DIR=${at('snmp')}`, 'snmptrapd', '-f', '-n', '-X', ...mibs];
-    for (const [name, port] of Object.entries({ trap: 162, inform: 163 }))
+    for (const [name, port] of Object.entries({ trap: 162, inform: 163 })) {
       inClient(...snmptrapd, '-C', '-c', at('snmptrapd.conf'), '-Lf', at(name), `udp:${CLIENT}:${port}`);
+    }
   }
 
   beforeAll(async () => {
@@ -129,8 +130,9 @@ describe.skipIf(reason)(`notifications to real receivers ${reason ?? ''}`, () =>
     // The companion processes of the other nodes are killed at the same moment, and must neither lose nor repeat a
     // notification.
     const isCompanion = (pid: number) => readFileOrNull(`/proc/${pid}/cmdline`)?.startsWith('baton-companion');
-    for (const node of NODES.filter((it) => it !== dead))
+    for (const node of NODES.filter((it) => it !== dead)) {
       process.kill((await namespacePids(lab.namespaceOf(node))).find(isCompanion)!, 'SIGKILL');
+    }
     const hadWeb = lab.currentOwner('10.77.0.100') === dead;
     await lab.injectFault({ fault: 'power-off', node: dead });
     await waitUntil('the loss is told', () => received('node-lost').length > 0);

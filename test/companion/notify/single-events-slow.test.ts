@@ -142,8 +142,9 @@ test('a copy failure that is both logged and raised as an alarm is reported once
   expect(beta.sees({ alarms: [['copy', 'web is not copied']] }, 5000)).toEqual([]);
   const ended = beta.sees({}, 5000);
   expect(ended).toMatchObject([{ state: 'over', ends: failed!.id }]);
-  for (const event of ['copy', 'copy-failed'] as const)
+  for (const event of ['copy', 'copy-failed'] as const) {
     expect([failed!, ...ended].map((it) => isSubscribedTo({ events: [event] }, it))).toEqual([true, true]);
+  }
   expect(beta.reads('copy', 'done', '', { evidence: { ends: 'failed' } })).toMatchObject([{ event: 'copy-done' }]);
 });
 

@@ -43,7 +43,7 @@ describe.skipIf(reason)(`a change of version ${reason ?? ''}`, () => {
     ['current', '0.5.0', NODES],
     ['current', '0.4.0', NODES],
   ] as const;
-  for (const [from, to, nodes] of CHANGES)
+  for (const [from, to, nodes] of CHANGES) {
     test(
       `from ${from} to ${to} on ${nodes.join(', ')} neither repeats nor loses a notification`,
       { tags: [from, to].includes('0.5.0') ? [] : ['release'] },
@@ -62,6 +62,7 @@ describe.skipIf(reason)(`a change of version ${reason ?? ''}`, () => {
         expectPaired(delivered.pager, ({ alert }) => alert);
       },
     );
+  }
 
   test('programs get the events, IDs and alert keys that 0.5.0 sent', async () => {
     const run = async (version: Release | 'current'): Promise<string[]> => {

@@ -37,7 +37,8 @@ describe('file size limit', () => {
 
   test('a file of one megabyte is read, and a larger or endless file is rejected', () => {
     expect(readTextFile(sized(TEXT_FILE_MAX_BYTES))).toHaveLength(TEXT_FILE_MAX_BYTES);
-    for (const path of [sized(TEXT_FILE_MAX_BYTES + 1), '/dev/zero'])
+    for (const path of [sized(TEXT_FILE_MAX_BYTES + 1), '/dev/zero']) {
       expect(() => readTextFile(path)).toThrow(expect.objectContaining({ code: 'EFBIG' }) as Error);
+    }
   });
 });

@@ -84,8 +84,9 @@ test('redacting the commands of programs keeps only the program path', () => {
 test('the query string of an HTTP check is redacted', () => {
   const text = TWO_NODE_CONFIG.replace('web: { ', "web: { checks: [{ http: 'http://127.0.0.1/health?t=Hunter2' }], ");
   const [recorded, shown] = [withoutSecrets(parseCluster(text)), parseCluster(textWithoutSecrets(text))];
-  for (const { packages } of [recorded, shown])
+  for (const { packages } of [recorded, shown]) {
     expect(packages[0]!.checks![0]!.target).toEqual({ kind: 'http', url: 'http://127.0.0.1/health?***' });
+  }
 });
 
 test.each([

@@ -29,8 +29,9 @@ test.each([
 
 test('adding or removing a hook restarts nothing', () => {
   const hooked = clusterWith('{ on: active, command: /bin/true }');
-  for (const change of [computeConfigChange(PLAIN, hooked), computeConfigChange(hooked, PLAIN)])
+  for (const change of [computeConfigChange(PLAIN, hooked), computeConfigChange(hooked, PLAIN)]) {
     expect(change).toMatchObject({ restarts: false, halts: [], cold: [], barred: [] });
+  }
 });
 
 test('a hook is a privileged setting, and extending it to a node makes it new there', () => {

@@ -83,9 +83,11 @@ test('the log completes a record of version 0.7.0', () => {
 
 test('the revision log lists each revision once and keeps the last 20', () => {
   let record = initialRevisionRecord('1');
-  for (let number = 2; number <= 25; number++)
-    for (const more of [{ fallback: 'x' }, {}])
+  for (let number = 2; number <= 25; number++) {
+    for (const more of [{ fallback: 'x' }, {}]) {
       record = withRunningConfig(record, { id: `${number}`, revision: revision(number, `${number}`), ...more });
+    }
+  }
   expect(record.log.map(({ number }) => number)).toEqual(Array.from({ length: 20 }, (_, i) => i + 6));
 });
 

@@ -80,7 +80,7 @@ it(
   'the running NIC monitors mark the same NICs down as a direct calculation from the final connectivity',
   { timeout: 900_000 },
   () => {
-    for (const target of [true, false])
+    for (const target of [true, false]) {
       for (const it of every(generateFaultCases(target, 3), 3 * STEP)) {
         const { hears } = actualConnectivity({ ...it, faults: [] });
         const expected = steadyStateVerdicts(it);
@@ -88,6 +88,7 @@ it(
         for (const [key, others] of Object.entries(hears)) if (others.length === 0) delete expected[key];
         expect(live(it), describeFaultCase(it)).toMatchObject(expected);
       }
+    }
   },
 );
 

@@ -53,10 +53,13 @@ export function listTopologyNics(nodes: FaultCase['nodes']): { key: string; node
 }
 
 function* combinations<T>(items: T[], size: number, from = 0): Generator<T[]> {
-  if (size === 0) yield [];
-  else
-    for (let i = from; i <= items.length - size; i++)
+  if (size === 0) {
+    yield [];
+  } else {
+    for (let i = from; i <= items.length - size; i++) {
       for (const rest of combinations(items, size - 1, i + 1)) yield [items[i]!, ...rest];
+    }
+  }
 }
 
 /** Generates all combinations of up to `most` faults, with at most one fault per NIC. */
@@ -68,12 +71,13 @@ export function* generateFaultCases(target: boolean, most: number): Generator<Fa
     );
     events.push({ kind: 'trunk' }, { kind: 'switch', at: 'A' }, { kind: 'switch', at: 'B' });
     if (target) events.push({ kind: 'target' });
-    for (let size = 0; size <= most; size++)
+    for (let size = 0; size <= most; size++) {
       for (const faults of combinations(events, size)) {
         const at = faults.flatMap((fault) => ('at' in fault ? [fault.at] : []));
         if (new Set(at).size < at.length) continue;
         for (const side of ['A', 'B']) yield { wiring, nodes, faults, side, target };
       }
+    }
   }
 }
 

@@ -112,8 +112,8 @@ describe('how quickly a failed NIC is marked down', () => {
         [true, false],
         [false, true],
         [true, true],
-      ] as const)
-        for (const nic of ['eth0', 'eth1'])
+      ] as const) {
+        for (const nic of ['eth0', 'eth1']) {
           for (let phase = 0; phase < 8; phase++) {
             const fabric = settled({ timing });
             fabric.run((phase * timing.pollMs) / 8);
@@ -121,6 +121,8 @@ describe('how quickly a failed NIC is marked down', () => {
             const tookMs = fabric.until(10 * timing.pollMs, () => alpha(fabric).verdict(nic).startsWith('down'));
             expect(tookMs).toBeLessThanOrEqual(boundMs);
           }
+        }
+      }
     },
   );
 

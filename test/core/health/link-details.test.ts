@@ -119,8 +119,9 @@ describe('the reports to peers', () => {
     wire.run(1000);
     expect(alpha.status().nics[1]!.link).toEqual({ speedMbps: 1000, duplex: 'full', errors, neighbor });
     expect(seenByBeta()).toEqual({ eth1: { speedMbps: 1000, duplex: 'full', neighbor, isActive: true } });
-    for (const node of ['alpha', 'beta'])
+    for (const node of ['alpha', 'beta']) {
       expect(describeSwitchPort(contextOf(node), 'alpha/eth1')).toBe('switch sw-a, port Gi1/0/7');
+    }
     expect(describeSwitchPort(contextOf('alpha'), 'beta/eth1')).toBeNull();
     wire.run(70_000);
     alpha.host['eth1']!.addresses = [{ family: 6, local: 'fe80::1', prefixLength: 64, scope: 253, flags: 0 }];

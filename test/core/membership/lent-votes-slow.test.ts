@@ -54,7 +54,7 @@ describe('V5: a node that stops in order lends its vote', () => {
     ['three nodes', 'power-off gamma', 590, THREE_NODES],
     ['three nodes', 'power-off gamma', 605, ['beta']],
   ];
-  for (const [kind, earlier, seconds, voters] of ABSENCES)
+  for (const [kind, earlier, seconds, voters] of ABSENCES) {
     test(
       `only after ten minutes otherwise: with ${kind}, ${earlier} and ${seconds} s, the voters are ${voters.join(', ')}`,
       { tags: kind === 'three nodes' ? [] : ['release'] },
@@ -69,6 +69,7 @@ describe('V5: a node that stops in order lends its vote', () => {
         expect((await membership()).voters).toEqual(voters);
       },
     );
+  }
 
   test('also if both halted standbys leave at once, and they vote again when they are back', async () => {
     const { inject, heal, wait, run, membership, outages } = await start('three nodes');

@@ -92,8 +92,9 @@ export function runRandomFaults(seed: number, mode?: ClusterMode, verbose = fals
   if (!runs && !isHelpless) simulation.failInvariant('L1: not running after healing');
   // Rule E10: a node that needs the arbiter waits for a while after its host boots.
   const boundMs = simulation.hasArbiter ? 12_000 : 8000;
-  if (runs && runsAt !== null && runsAt - endsAt > boundMs && !isHelpless)
+  if (runs && runsAt !== null && runsAt - endsAt > boundMs && !isHelpless) {
     simulation.failInvariant(`L1: took ${runsAt - endsAt} ms`);
+  }
   if (runs && !isHelpless) simulation.checkVoters();
   if (runsAt === null) simulation.count('needs-force');
   else simulation.stat['heal-ms'] = runsAt - endsAt;
@@ -139,12 +140,13 @@ function changeFile(simulation: MembershipSimulation): void {
   else if (next === 'less' && names.length > 3) simulation.file(names.filter((name) => name !== names.at(-1)));
   else simulation.file(names);
   const gap = simulation.pick([100, 800, 2500]);
-  for (const [i, node] of simulation.nodes.entries())
+  for (const [i, node] of simulation.nodes.entries()) {
     simulation.after(i * gap, () => {
       if (simulation.healed) return;
       applyNewestConfig(simulation, node);
       if (node.starts === 0 && simulation.names.includes(node.name)) node.start();
     });
+  }
 }
 
 function pairs(simulation: MembershipSimulation, isCut: (a: string, b: string) => boolean): string[] {

@@ -26,8 +26,9 @@ test('random faults never cause a split brain, two coordinators, a lost cluster 
   for (let seed = from; seed < from + count && violations.length < 5; seed++) {
     try {
       const { stat } = runRandomFaults(seed, mode, count === 1);
-      for (const [what, times] of Object.entries(stat))
+      for (const [what, times] of Object.entries(stat)) {
         if (what !== 'heal-ms') total[what] = (total[what] ?? 0) + times;
+      }
       if (stat['heal-ms'] !== undefined) heal.push(stat['heal-ms']);
     } catch (error) {
       if (!isViolation(error)) throw error;

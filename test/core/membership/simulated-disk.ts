@@ -67,15 +67,18 @@ export class SimulatedDiskArbiter {
       this.#simulation.uniform(0.1, 3) + late + (hangs ? this.#simulation.uniform(300, 10_000) : 0),
       () => {
         // The disk's data was lost in the meantime, so an operator has reinitialized it.
-        if (this.#simulation.arbiter.record === null && newestVersionInBlocks(this.#blocks) !== null)
+        if (this.#simulation.arbiter.record === null && newestVersionInBlocks(this.#blocks) !== null) {
           this.#reinitialize();
+        }
         if (
           !this.#simulation.arbiter.up ||
           this.#simulation.isCut(node, ARBITER_VOTER_NAME) ||
           this.#simulation.isCut(ARBITER_VOTER_NAME, node)
-        )
+        ) {
           fail();
-        else done();
+        } else {
+          done();
+        }
       },
     );
   }

@@ -185,8 +185,9 @@ export class MembershipSimulation {
   file(names: string[]): void {
     const digest = `d${Number(this.cluster.digest.slice(1) || 0) + 1}`;
     this.cluster = makeCluster(this.mode, this.packages, names, digest);
-    for (const name of names)
+    for (const name of names) {
       if (!this.nodes.some((node) => node.name === name)) this.nodes.push(new SimNode(this, name));
+    }
   }
 
   // --- Time and random numbers
@@ -378,8 +379,9 @@ export class MembershipSimulation {
         return shown();
       case 'write': {
         const { created, modified } = request.expect;
-        if (arbiter.record === null || String(arbiter.created) !== created || String(arbiter.modified) !== modified)
+        if (arbiter.record === null || String(arbiter.created) !== created || String(arbiter.modified) !== modified) {
           return refused();
+        }
         arbiter.modified++;
         arbiter.record = request.record;
         return shown();
@@ -448,16 +450,18 @@ export class MembershipSimulation {
     const request = node.state.arbiter?.question?.request;
     if (election.role === 'candidate' && request?.ask === 'write' && record.document !== null) {
       const { version } = request.record.document;
-      if (version.term === record.term && version.revision === record.document.version.revision + 1)
+      if (version.term === record.term && version.revision === record.document.version.revision + 1) {
         this.#parents[formatStateVersion(version)] ??= formatStateVersion(record.document.version);
+      }
     }
     if (election.role !== 'coordinator' || record.document === null) return;
     if (record.document.voters.previous !== undefined && this.atJoint !== null) {
       this.atJoint(node);
       this.atJoint = null;
     }
-    if (election.before !== null)
+    if (election.before !== null) {
       this.#parents[formatStateVersion(record.document.version)] ??= formatStateVersion(election.before.version);
+    }
     const committed = formatStateVersion(election.committed);
     if (election.committed.term !== record.term || this.#committedSeen[node.name] === committed) return;
     this.#committedSeen[node.name] = committed;
@@ -471,15 +475,17 @@ export class MembershipSimulation {
       return;
     }
     const grows = this.#descends(version, max);
-    if (!grows && !this.#descends(max, version))
+    if (!grows && !this.#descends(max, version)) {
       this.failInvariant(`committed documents fork: ${formatStateVersion(max)} and ${formatStateVersion(version)}`);
+    }
     if (grows) this.#maxCommitted = version;
   }
 
   #descends(from: StateVersion, ancestor: StateVersion): boolean {
     const wanted = formatStateVersion(ancestor);
-    for (let at: string | null = formatStateVersion(from); at !== null; at = this.#parents[at] ?? null)
+    for (let at: string | null = formatStateVersion(from); at !== null; at = this.#parents[at] ?? null) {
       if (at === wanted) return true;
+    }
     return false;
   }
 
@@ -488,8 +494,9 @@ export class MembershipSimulation {
     const by = (this.#servedBy[key] ??= node.name);
     if (by !== node.name) this.failInvariant(`S4: epoch ${key} on ${by} and ${node.name}`);
     const top = this.#top[name]!;
-    if (compareVersions(epoch, top) < 0 && this.mode !== 's2')
+    if (compareVersions(epoch, top) < 0 && this.mode !== 's2') {
       this.failInvariant(`S4: epoch of ${name} went back to ${formatStateVersion(epoch)}`);
+    }
     if (compareVersions(epoch, top) > 0) this.count('placements');
     this.#top[name] = epoch;
   }
@@ -521,8 +528,9 @@ export class MembershipSimulation {
     if (this.hasArbiter && keys.length % 2 === 0) keys.push(`${ARBITER_VOTER_NAME}/${this.arbiter.record?.storageId}`);
     const { next, previous } = clusterState!.voters;
     const have = next.map(({ name, storageId }) => `${name}/${storageId}`);
-    if (previous !== undefined || have.sort().join() !== keys.sort().join())
+    if (previous !== undefined || have.sort().join() !== keys.sort().join()) {
       this.failInvariant(`V1: the voters are ${have.join(' ')}${previous ? ', joint' : ''}, not ${keys.join(' ')}`);
+    }
   }
 }
 

@@ -46,9 +46,11 @@ function stored(name: string, clusterState: ClusterState): DurableRecord {
 }
 
 function cutApart(simulation: MembershipSimulation, ...groups: string[][]): void {
-  for (const one of groups)
-    for (const other of groups)
+  for (const one of groups) {
+    for (const other of groups) {
       if (one !== other) for (const a of one) for (const b of other) simulation.cut.add(`${a}>${b}`);
+    }
+  }
 }
 
 function others(simulation: MembershipSimulation, ...but: (SimNode | undefined)[]): SimNode[] {

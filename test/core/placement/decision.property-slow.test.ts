@@ -55,8 +55,9 @@ describe('properties of placement for any cluster snapshot', () => {
         for (const [name, next] of Object.entries(change)) {
           const before = snapshot.clusterState.placements[name]!;
           expect(next).not.toEqual({ node: before.node, state: before.state });
-          if (before.node !== null && next.node !== before.node && next.giver?.node !== before.node)
+          if (before.node !== null && next.node !== before.node && next.giver?.node !== before.node) {
             expect(all.released).toContain(name);
+          }
           if (next.node === before.node) continue;
           const there = snapshot.nodes[next.node!]!;
           expect(there).toMatchObject({ health: 'alive', leaving: false, nets: { public: true } });
@@ -87,9 +88,11 @@ describe('properties of placement for any cluster snapshot', () => {
               [name]: { ...next, epoch: { term: 4, revision: round } },
             });
             for (const { jobs } of Object.values(snapshot.nodes)) delete jobs[name];
-            if (next.state === 'run')
+            if (next.state === 'run') {
               snapshot.nodes[next.node!]!.jobs[name] = { state: 'running', epoch: null, held: true };
-            else snapshot.released[name] = before !== null;
+            } else {
+              snapshot.released[name] = before !== null;
+            }
           }
         }
       }),

@@ -34,8 +34,9 @@ describe('placement over time', () => {
 
   test('a dependency group moves to a node that has the networks of all its packages', () => {
     const simulation = new PlacementSimulation([onNet('db', 'store'), onNet('web', 'public', { dependsOn: ['db'] })]);
-    for (const node of NODES)
+    for (const node of NODES) {
       simulation.set(node, { nets: { public: true, store: true }, steady: ['public', 'store'] });
+    }
     expect(simulation.settle(4)).toBe(true);
     expect(simulation.placements).toEqual(['db@alpha', 'web@alpha']);
     simulation.set('alpha', { nets: { public: false, store: true }, steady: ['store'] });
@@ -45,8 +46,9 @@ describe('placement over time', () => {
 
   test('a dependency group stays where it is if no node has the networks of all its packages', () => {
     const simulation = new PlacementSimulation([onNet('db', 'store'), onNet('web', 'public', { dependsOn: ['db'] })]);
-    for (const node of NODES)
+    for (const node of NODES) {
       simulation.set(node, { nets: { public: true, store: true }, steady: ['public', 'store'] });
+    }
     simulation.settle(4);
     for (const node of NODES) simulation.set(node, { nets: { public: false, store: true }, steady: ['store'] });
     expect(simulation.settle(0)).toBe(true);

@@ -25,10 +25,11 @@ it('every node still reports why a package moved after the coordinator died and 
   await lab.runUntil(lab.now() + 3000);
   for (const node of others) await lab.injectFault(parseFault(`restart ${node}`));
   await lab.runUntil(lab.now() + 4000);
-  for (const node of others)
+  for (const node of others) {
     expect(await webOn(lab, node)).toMatchObject({
       state: 'running',
       node: to,
       reasons: [{ cause: 'operator', from: 'alpha' }],
     });
+  }
 });

@@ -66,8 +66,9 @@ test.each([
 });
 
 test('explicit defaults do not change the digest', () => {
-  for (const value of ['true', '{ ping: true }'])
+  for (const value of ['true', '{ ping: true }']) {
     expect(cluster(`reachability: ${value}`).digest).toBe(cluster('').digest);
+  }
 });
 
 test('a report has eight bytes for each probe', () => {

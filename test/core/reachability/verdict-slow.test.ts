@@ -114,8 +114,9 @@ describe('an outage is proven within 15 seconds', () => {
     const pair = started(keys, ...before);
     expect(pair.known('beta').finding.state).toBe('reachable');
     pair.run(15, conditions);
-    for (const node of ['alpha', 'beta'] as const)
+    for (const node of ['alpha', 'beta'] as const) {
       expect([verdictOn(pair, node), pair.known(node).facts.failingOn]).toEqual([expected, 'alpha']);
+    }
   });
 });
 
@@ -310,8 +311,9 @@ describe('baton must not act', () => {
       pair.run(1, conditions);
       expect(pair.known('alpha').facts.failedOn).toEqual([]);
     }
-    for (const node of conditions.observer === 'offline' ? (['alpha'] as const) : (['alpha', 'beta'] as const))
+    for (const node of conditions.observer === 'offline' ? (['alpha'] as const) : (['alpha', 'beta'] as const)) {
       expect([verdictOn(pair, node), pair.alarms(node)]).toEqual([expected, alarms]);
+    }
   });
 
   test('an observer that has never connected confirms nothing', () => {

@@ -83,8 +83,9 @@ describe('atomic configuration changes', () => {
       stdout: 'the configuration is active as revision 2\n',
     });
     await fixture.pass(4000);
-    for (const node of THREE_NODES)
+    for (const node of THREE_NODES) {
       expect((await fixture.status(node)).file).toMatchObject({ number: 2, state: 'settled' });
+    }
   });
 
   test('F6: a second configuration is rejected while the first can still be rolled back automatically', async () => {

@@ -53,8 +53,9 @@ test.each([
   for (const node of nodes) await it.restartWithDraft(node, 1500);
   await it.pass(5000);
   expect([it.owner(102) !== null, it.gaps()]).toEqual([true, []]);
-  for (const node of nodes)
+  for (const node of nodes) {
     expect(await it.status(node)).toMatchObject({ file: { number: 2, state: 'settled' }, alarms: [] });
+  }
 });
 
 test('F6: a node that is already stopping when the file is applied does not fail the probation', async () => {
@@ -98,7 +99,7 @@ const REFUSALS = [
   { why: 'ends within five minutes', forMs: 20_000, isApplied: true, tags: [] },
   { why: 'lasts longer', forMs: 310_000, isApplied: false, tags: ['release'] },
 ];
-for (const { why, forMs, isApplied, tags } of REFUSALS)
+for (const { why, forMs, isApplied, tags } of REFUSALS) {
   test(`F9: a refusal that ${why} is shown, and no restart overrides it`, { tags }, async () => {
     const it = await startCluster(TWO, {}, { quorum: ETCD_QUORUM });
     expect((await it.do('alpha', 'cluster halt --keep-packages')).code).toBe(0);
@@ -113,6 +114,7 @@ for (const { why, forMs, isApplied, tags } of REFUSALS)
     await it.pass(5000);
     expect(it.owner(102) !== null).toBe(isApplied);
   });
+}
 
 test.each([
   { why: 'the others are gone, so that there is no coordinator', faults: ['power-off gamma', 'power-off delta'] },

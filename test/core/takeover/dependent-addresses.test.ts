@@ -21,12 +21,13 @@ function foreignFirst(): ModelKernel {
   nic.settings[PROMOTE] = '0';
   nic.addresses = nic.addresses.filter(({ family }) => family === 6);
   kernel.routes = kernel.routes.filter(({ family }) => family === 6);
-  for (const local of [FLOATING_V4, '10.77.0.1', '10.77.0.5'])
+  for (const local of [FLOATING_V4, '10.77.0.1', '10.77.0.5']) {
     kernel.apply({
       do: 'add-address',
       nic: 'eth0',
       address: { family: 4, local, prefixLength: 24, scope: 0, flags: 0 },
     });
+  }
   kernel.apply({
     do: 'append-route',
     route: { ...ROUTE, destination: '0.0.0.0/0', gateway: '10.77.0.254', preferredSource: FLOATING_V4 },

@@ -142,8 +142,9 @@ test('X6: a node that resumes while fenced from storage kills its programs, does
     [1, 2, 0],
   ]);
   expect(await it.alarms('alpha')).toContain('stale-storage');
-  for (const command of ['node unfence alpha', 'package move web --to alpha'])
+  for (const command of ['node unfence alpha', 'package move web --to alpha']) {
     expect((await it.operate(command)).code).toBe(1);
+  }
   await it.strike('power-off alpha');
   await it.heal('power-off alpha');
   await it.wait(4000);

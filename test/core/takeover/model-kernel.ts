@@ -187,9 +187,10 @@ export class ModelKernel {
     if (same) {
       if (renew) {
         same.flags = (same.flags & TENTATIVE) | address.flags | lasting;
-        for (const key of ['protocol', 'metric', 'validS', 'preferredS'] as const)
+        for (const key of ['protocol', 'metric', 'validS', 'preferredS'] as const) {
           if (address[key] === undefined) delete same[key];
           else same[key] = address[key];
+        }
       }
       return;
     }
@@ -294,8 +295,9 @@ function sameSubnet(one: Address, other: Address): boolean {
  * are supported.
  */
 export function networkPrefixText(address: string, prefixLength: number): string {
-  if (address.includes(':'))
+  if (address.includes(':')) {
     return prefixLength === 128 ? `${address}/128` : `${address.split('::')[0]}::/${prefixLength}`;
+  }
   const kept = address.split('.').slice(0, prefixLength / 8);
   return `${[...kept, 0, 0, 0, 0].slice(0, 4).join('.')}/${prefixLength}`;
 }

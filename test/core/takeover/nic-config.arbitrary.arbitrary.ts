@@ -129,10 +129,12 @@ export const randomHosts: fc.Arbitrary<RandomHost> = fc
     if (shared === 'before') kernel.apply({ do: 'append-route', route: MGMT });
     for (const address of addresses) tryStep(kernel, { do: 'add-address', nic: 'eth0', address });
     settle(kernel);
-    for (const draft of routes4)
+    for (const draft of routes4) {
       tryStep(kernel, { do: 'append-route', route: routeOf(draft, 4, kernel.nics['eth0']!.addresses) });
-    for (const draft of routes6)
+    }
+    for (const draft of routes6) {
       tryStep(kernel, { do: 'append-route', route: routeOf(draft, 6, kernel.nics['eth0']!.addresses) });
+    }
     if (shared === 'behind') kernel.apply({ do: 'append-route', route: MGMT });
     const { eth0, eth1 } = kernel.nics;
     eth0!.neighbours.push({

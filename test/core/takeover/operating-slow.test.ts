@@ -19,10 +19,11 @@ describe('locks', () => {
     const it = await startProgramLab(DB, { privates: 0 });
     await it.operate('package lock web --for 70s --owner jürgen --reason index');
     await it.strike('program-die alpha web 2');
-    for (const command of ['package move web', 'node halt alpha', 'cluster halt', 'package lock web'])
+    for (const command of ['package move web', 'node halt alpha', 'cluster halt', 'package lock web']) {
       expect(Object.values(await it.operate(command)).join()).toContain(
         'locked by jürgen (index). To unlock it, run: baton package unlock web',
       );
+    }
     await it.wait(62_000);
     const { locks, now } = (await it.lab.status('beta'))!;
     expect([it.holder(), Math.round((locks![0]!.until! - now) / 2000)]).toEqual(['alpha', 4]);
@@ -78,8 +79,9 @@ describe('locks', () => {
 
   test('a stopped package does not start again on a node that was locked in the meantime', async () => {
     const it = await startProgramLab(DB);
-    for (const command of ['cluster halt', 'node lock alpha', 'cluster run'])
+    for (const command of ['cluster halt', 'node lock alpha', 'cluster run']) {
       expect((await it.operate(command)).code).toBe(0);
+    }
     expect(it.mounted()).toBe('beta');
   });
 
@@ -93,8 +95,9 @@ describe('locks', () => {
       await it.strike('power-off alpha');
       await it.wait(3000);
       expect(it.holder()).toBe('gamma');
-      for (const command of ['package unlock web', 'node unlock beta', 'package move web --to beta'])
+      for (const command of ['package unlock web', 'node unlock beta', 'package move web --to beta']) {
         expect((await it.operate(command)).code).toBe(0);
+      }
     },
   );
 });
@@ -151,8 +154,9 @@ describe('maintenance', () => {
     await it.operate('cluster halt --keep-packages');
     await it.strike('power-off alpha');
     await it.wait(3000);
-    for (const command of ['node fenced alpha', 'cluster run', 'package start web'])
+    for (const command of ['node fenced alpha', 'cluster run', 'package start web']) {
       expect((await it.operate(command)).code).toBe(0);
+    }
     await it.strike('split alpha|beta,gamma');
     await it.heal('power-off alpha');
     await it.wait(4000);
@@ -278,10 +282,11 @@ test("every node reports prerequisites that are missing on another node or diffe
     await it.wait(1000);
   };
   await see('1', '2', null);
-  for (const node of NODES)
+  for (const node of NODES) {
     expect(await it.alarms(node)).toMatch(
       /^adoptive-not-ready: .* db on beta differs from the one on alpha; .* missing or unusable on gamma$/,
     );
+  }
   expect(checkClusterPrerequisites((await it.lab.status('beta'))!)).toHaveLength(2);
   await see('1', '1', '1');
   expect([await it.alarms('alpha'), checkClusterPrerequisites((await it.lab.status('beta'))!)]).toEqual(['', []]);

@@ -48,8 +48,9 @@ async function start({ addresses = ['10.77.0.100'], before = [], net = {}, hasSt
   };
   const arpTimes: Record<string, number[]> = {};
   lab.network.sim.onSent = (name, nic, _cable, { etherType }) => {
-    if (etherType === ETHERTYPE_ARP && name in file.topology.nodes)
+    if (etherType === ETHERTYPE_ARP && name in file.topology.nodes) {
       (arpTimes[`${name}.${nic}`] ??= []).push(lab.network.sim.clock.now);
+    }
   };
   await play(...before);
   for (const name of ['alpha', 'beta']) await lab.startDaemon(name);

@@ -118,8 +118,9 @@ describe.each(Object.entries(CODECS))('fuzzing the %s decoder', (_name, codec) =
       if (typeof decoded === 'string') continue;
       const again = codec.decode(codec.encode(decoded as never));
       // Compare directly first, because calling `expect()` for each of a million inputs takes a minute.
-      if (JSON.stringify(again) !== JSON.stringify(decoded))
+      if (JSON.stringify(again) !== JSON.stringify(decoded)) {
         expect(again, Buffer.from(mutant).toString('hex')).toEqual(decoded);
+      }
     }
     const reasons = [...met.keys()];
     expect(reasons).toEqual(expect.arrayContaining(codec.reasons));

@@ -36,8 +36,9 @@ it('missing routes follow the stranded networks, where earlier versions ignore t
     { ...NO_HEALTH_FLAGS, isolation: 1 },
     { ...flags, isolation: 2, refusals: [{ package: 300, position: 1, lacksIpv6: true }] },
     { ...NO_HEALTH_FLAGS, refusals: [{ package: 0, position: 499, lacksIpv6: false }] },
-  ])
+  ]) {
     expect(decodeHealthFlags(encodeHealthFlags(each))).toEqual(each);
+  }
 });
 
 it('stranded networks follow the readiness tests', () => {

@@ -78,8 +78,9 @@ describe('the heartbeat wire format', () => {
     expect(validateHeartbeatPrefix(datagram, clusterNameHash('shop'))).toBe(null);
     expect(validateHeartbeatNames(datagram, 'alpha', 'beta', 'hb0')).toBe(null);
     expect(readHeartbeatSequence(datagram)).toBe(0x102);
-    for (const likely of ['', '0011223344556677', '0011223344556678'])
+    for (const likely of ['', '0011223344556677', '0011223344556678']) {
       expect(readHeartbeatIncarnation(datagram, likely)).toBe('0011223344556677');
+    }
     const plain = decryptHeartbeat(datagram, headerLength('alpha', 'beta', 'hb0'), text, cipher, KEY_ID)!;
     expect(decodeHeartbeatBody(plain)).toEqual(beat);
   });

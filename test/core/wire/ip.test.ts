@@ -138,8 +138,9 @@ test('MAC addresses are parsed, formatted in lower case, rejected if malformed, 
     '2:0:0:0:0:1',
     '02:00:00:00:00:0g',
     '02:00:00:00:00:01:02',
-  ])
+  ]) {
     expect(parseMac(text)).toBeNull();
+  }
   expect(isMulticastMac('01:80:c2:00:00:00')).toBe(true);
   expect(isMulticastMac('02:00:00:00:00:01')).toBe(false);
 });

@@ -49,8 +49,9 @@ describe('the key status in heartbeats', () => {
   it('the key status decoder never throws on random bytes', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), key, (bytes, sealedWith) => {
-        for (const id of decodeKeyReport([{ kind: KEY_REPORT_PART_KIND, bytes }], sealedWith).known)
+        for (const id of decodeKeyReport([{ kind: KEY_REPORT_PART_KIND, bytes }], sealedWith).known) {
           expect(id).toMatch(/^[0-9a-f]{8}$/);
+        }
       }),
     );
   });

@@ -35,8 +35,9 @@ describe('macvlan names and spare MACs', () => {
   it("a macvlan name is deterministic, unique for each NIC and MAC, and within the kernel's 15-character limit", () => {
     expect(macvlanName('eth0', '02:ba:73:00:00:64')).toBe(macvlanName('eth0', '02:ba:73:00:00:64'));
     const names = new Set<string>();
-    for (const nic of ['eth0', 'eth1', 'enp3s0f1', 'bond0'])
+    for (const nic of ['eth0', 'eth1', 'enp3s0f1', 'bond0']) {
       for (let i = 0; i < 64; i++) names.add(macvlanName(nic, `02:ba:73:00:00:${i.toString(16).padStart(2, '0')}`));
+    }
     expect(names.size).toBe(4 * 64);
     for (const name of names) {
       expect(isMacvlanName(name)).toBe(true);

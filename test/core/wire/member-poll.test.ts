@@ -38,9 +38,11 @@ test.each([SHORTEST, POLL])('a member poll is decoded as it was sent, and is no 
 
 test('a member poll that is damaged or cut off at any byte is dropped', () => {
   const bytes = encodeMemberPoll(POLL, ENVELOPE);
-  for (const [i, byte] of bytes.entries())
-    for (const bad of [bytes.with(i, byte ^ 1), bytes.subarray(0, i)])
+  for (const [i, byte] of bytes.entries()) {
+    for (const bad of [bytes.with(i, byte ^ 1), bytes.subarray(0, i)]) {
       expect(decodeMemberPoll(bad, ...KEYS)).toBeTypeOf('string');
+    }
+  }
 });
 
 test.each([

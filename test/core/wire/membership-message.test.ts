@@ -176,8 +176,9 @@ describe('consensus messages', () => {
     fc.assert(
       fc.property(fc.integer({ min: 16, max: 23 }), fc.uint8Array({ maxLength: 200 }), (kind, bytes) => {
         const read = decodeMembershipMessage({ kind, bytes }, PACKAGES);
-        if (read !== null)
+        if (read !== null) {
           expect(decodeMembershipMessage(encodeMembershipMessage(read, PACKAGES), PACKAGES)).toEqual(read);
+        }
       }),
       { numRuns: 2000 },
     );

@@ -50,8 +50,9 @@ describe('the short heartbeat format for serial lines', () => {
       { ...channel, source: 'beta' },
       { ...channel, destination: 'alpha' },
       { ...channel, incarnation: '0011223344556678' },
-    ])
+    ]) {
       expect(decryptSerialHeartbeat(bytes, serialKeyDerivationInfo(other), cipher, KEY_ID)).toBeNull();
+    }
   });
 
   it('any short heartbeat is preserved by encoding and decoding', () => {
@@ -85,8 +86,9 @@ describe('the short heartbeat format for serial lines', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         decodeSerialHeartbeat(bytes);
-        if (validateSerialHeartbeat(bytes) === null)
+        if (validateSerialHeartbeat(bytes) === null) {
           expect(decryptSerialHeartbeat(bytes, serialKeyDerivationInfo(channel), cipher, KEY_ID)).toBeNull();
+        }
       }),
     );
     expect(validateSerialHeartbeat(new Uint8Array(40))).toBe('serial-short');

@@ -50,8 +50,9 @@ describe('frames on a serial line', () => {
           const stream = joined(...frames);
           const reader = new SerialReader();
           const read: string[] = [];
-          for (let at = 0; at < stream.length; at += cut)
+          for (let at = 0; at < stream.length; at += cut) {
             read.push(...reader.read(stream.subarray(at, at + cut)).map(hex));
+          }
           expect(read).toEqual(all.map(hex));
           expect(reader.damaged).toBe(0);
         },

@@ -166,8 +166,9 @@ describe.skipIf(missing)('frames dissected by tshark (skipped if it is not insta
       const found = judgements[i] ?? {};
       expect(found, name).toMatchObject(meant);
       expect(found['_ws.malformed'], name).toBeUndefined();
-      if (bytes[12] === 0x86)
+      if (bytes[12] === 0x86) {
         expect(found, name).toMatchObject({ 'icmpv6.checksum.status': CHECKSUM_GOOD, 'ipv6.hlim': '255' });
+      }
     }
   });
 

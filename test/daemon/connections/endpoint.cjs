@@ -19,8 +19,9 @@ const lines = [];
 
 /** Lines are printed together, so that printing does not delay the next connection's time. */
 function report() {
-  if (lines.push(`ended ${Number(process.hrtime.bigint()) / 1e6}`) === 1)
+  if (lines.push(`ended ${Number(process.hrtime.bigint()) / 1e6}`) === 1) {
     setTimeout(() => console.log(lines.splice(0).join('\n')), 50);
+  }
 }
 
 function watch(socket) {

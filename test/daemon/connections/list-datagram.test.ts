@@ -23,8 +23,9 @@ import { manyKeys, nthKey } from './keys.js';
 /** The IDs begin with the same byte, so the key hint does not tell them apart. */
 const [OLD, NEW] = ['aa000001', 'aa000002'];
 const keyring = new Keyring();
-for (const id of [OLD, NEW])
+for (const id of [OLD, NEW]) {
   keyring.add(id, () => ({ seal: createFrameHmac(Buffer.from(id)), cipher: createCipher(Buffer.from(id)) }));
+}
 const { cipher } = keyring;
 
 const alpha = { node: 'alpha', incarnation: '1' };

@@ -65,12 +65,13 @@ describe('a shared list', () => {
         const [list, received] = [new PagedList('web', false), new ReceivedLists()];
         const late: [ListPage, number][] = [];
         let order = 0;
-        for (const { keys, lost, isLate } of rounds)
+        for (const { keys, lost, isLate } of rounds) {
           for (const page of relist(list, keys)) {
             expect(page.entries.length).toBeLessThanOrEqual(PAGE_BYTES_MAX);
             if (isLate) late.push([page, ++order]);
             else if (((lost >> page.index) & 1) === 0) received.store('alpha', page, ++order);
           }
+        }
         list.repeat();
         for (const page of relist(list, last)) received.store('alpha', page, ++order);
         for (const [page, at] of late) received.store('alpha', page, at);

@@ -89,8 +89,9 @@ test.each([
   [{ ask: 'file', does: 'keep', pass: '' }, 'root'],
 ])('the request %j is accepted from: %s', async (request, expected) => {
   const accepted: string[] = [];
-  for (const user of Object.keys(USERS) as User[])
+  for (const user of Object.keys(USERS) as User[]) {
     if (!('error' in JSON.parse(await exchange(user, request)))) accepted.push(user);
+  }
   expect(accepted.join(' ')).toBe(expected);
 });
 

@@ -122,7 +122,8 @@ test.each<[string, HookState, [string, boolean][], string[]]>([
   const first = startRunner();
   first.enter(state, [hook('echo $BATON_STATE $BATON_CAUSE >> told')]);
   await first.runner.settle(PATIENCE_MS);
-  for (let restart = 0; restart < 2; restart++)
+  for (let restart = 0; restart < 2; restart++) {
     await startRunner('boot 1', new Map(packages)).runner.settle(PATIENCE_MS);
+  }
   expect(told()).toEqual(expected);
 });

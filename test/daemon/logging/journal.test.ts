@@ -101,8 +101,9 @@ describe('the event log', () => {
       [1, ['after']],
       [2, ['before', 'after']],
       [undefined, ['before', 'after']],
-    ] as const)
+    ] as const) {
       expect(journal.last(count).map((line) => line.cause)).toEqual(causes);
+    }
     await journal.close();
   });
 

@@ -36,10 +36,11 @@ describe('log lines', () => {
       ...[alarm('alarm-raised', 'package-down'), alarm('alarm-raised', 'node-lost'), NIC_DOWN],
       ...[alarm('alarm-cleared', 'node-lost'), line('node-started', 'started')],
     ];
-    for (const format of ['json', 'text'] as const)
+    for (const format of ['json', 'text'] as const) {
       expect(logged(journal, format, ...events).map((text) => text.slice(0, 3))).toEqual([
         ...['<3>', '<4>', '<4>', '<5>', '<6>'],
       ]);
+    }
   });
 
   it('log lines are plain JSON when JOURNAL_STREAM was only inherited', () => {

@@ -167,8 +167,9 @@ class Run {
   }
 
   #order(verb: 'start' | 'stop', row: Row, clients: Client[][], isMeant: (group: ClientGroup) => boolean): void {
-    for (const client of clients.filter((_, i) => isMeant(row.clients[i]!)).flat())
+    for (const client of clients.filter((_, i) => isMeant(row.clients[i]!)).flat()) {
       this.#traffic!.send(verb === 'start' ? { start: client } : { stop: client.id });
+    }
   }
 
   async change(watchMs: number): Promise<void> {

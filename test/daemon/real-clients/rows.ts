@@ -110,8 +110,9 @@ function vpnRow(title: string, replaceServer: (site: Site) => Promise<unknown>):
     ports: ['main'],
     clients: [],
     prepare: (site) => {
-      for (const from of hosts.map((host) => addressOf(site.family, host)))
+      for (const from of hosts.map((host) => addressOf(site.family, host))) {
         site.spawn('client', from, openvpnClient(site.settingsOn('alpha'), from, site.addresses.first));
+      }
     },
     change: async (site) => {
       expect(connections(site)).toBe(hosts.length);

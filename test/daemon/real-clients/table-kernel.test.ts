@@ -26,8 +26,9 @@ const ALL_TOOLS = [
 /** Asserts that the package worked before the change, and that the change had its intended effect. */
 function expectCaseReached({ error, samples, groups, filteredPackets, story }: Observation): void {
   expect(error, story).toBeNull();
-  for (const { severity, activeNode } of samples.slice(0, NODES.length))
+  for (const { severity, activeNode } of samples.slice(0, NODES.length)) {
     expect({ severity, activeNode }, story).toEqual({ severity: null, activeNode: 'alpha' });
+  }
   expect(filteredPackets, story).not.toBe(0);
   for (const { habit, only, fails, attempts } of groups) {
     if (habit === 'flood' || habit === 'syslog') continue;
@@ -47,8 +48,9 @@ function expectOutageNoticed({ outcome }: Outage, { changedAt, samples, groups, 
 
   const isServedAgain = outcome === 'alpha' || outcome === 'beta';
   expect(attempts.at(-1)!.error === null, story).toBe(isServedAgain);
-  for (const last of samples.slice(-NODES.length))
+  for (const last of samples.slice(-NODES.length)) {
     expect(last, story).toMatchObject(isServedAgain ? { activeNode: outcome } : { severity: outcome });
+  }
   if (outcome === 'beta') expect(moves, story).toEqual(['probe-failed']);
   else expect(moves.length, story).toBeLessThanOrEqual({ alpha: 2, critical: 1, warning: 0 }[outcome]);
 }
@@ -78,13 +80,14 @@ function describeRows(title: string, rows: readonly (Row | Outage)[], family: Fa
       observations = await observe(rows, family, WATCH_MS[tier]);
     }, 280_000);
 
-    for (const row of rows)
+    for (const row of rows) {
       it(row.title, () => {
         const observation = observations.get(row)!;
         expectCaseReached(observation);
         if ('outcome' in row) expectOutageNoticed(row, observation);
         else expectNoHarm(row, observation);
       });
+    }
   });
 }
 

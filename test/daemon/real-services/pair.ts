@@ -97,8 +97,9 @@ export class ServicePair {
   /** Watches for as long as a verdict takes, and returns every alarm of that time. */
   async watchAlarms(): Promise<string[]> {
     const seen = new Set<string>();
-    for (const until = performance.now() + JUDGED_WITHIN_MS; performance.now() < until; await sleep(500))
+    for (const until = performance.now() + JUDGED_WITHIN_MS; performance.now() < until; await sleep(500)) {
       for (const alarm of await this.alarms()) seen.add(alarm);
+    }
     return [...seen];
   }
 }

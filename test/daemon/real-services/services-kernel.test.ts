@@ -242,11 +242,12 @@ print(socket.inet_ntoa(relay.recv(999)[16:20]))`,
     await pair.start({ ports: ['69/udp'] });
     chmodSync(pair.folder, 0o755);
     pair.write('file', 'content');
-    for (const node of NODES)
+    for (const node of NODES) {
       pair.spawn(
         node,
         `exec dnsmasq -k -C /dev/null --pid-file --port=0 --bind-dynamic --enable-tftp --tftp-root=${pair.folder}`,
       );
+    }
     const download = `curl -sS -m 1 --noproxy '*' tftp://${VIRTUAL_IP}/file`;
     pair.spawn('client', repeated(download, 0.5));
     await pair.waitForPort(

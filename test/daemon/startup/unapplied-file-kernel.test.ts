@@ -118,11 +118,12 @@ test.skipIf(reason)(
       }
     };
     const settlesAt = async (number: number): Promise<void> => {
-      for (const node of NODES)
+      for (const node of NODES) {
         await waitUntil(`${node} has settled at revision ${number}`, async () => {
           const file = (await lab.status(node).catch(() => null))?.file;
           return file?.number === number && file.state === 'settled';
         });
+      }
     };
     await deploy({ address: '10.77.0.101', net: 'public' });
     await settlesAt(2);
@@ -141,8 +142,9 @@ test.skipIf(reason)(
     // A second attempt would begin as soon as the nodes have checked the file.
     await sleep(8000);
     await settlesAt(4);
-    for (const node of NODES)
+    for (const node of NODES) {
       expect(JSON.stringify((await lab.status(node))?.alarms)).toMatch(/as revision 3 and rolled back \([^"]*web/);
+    }
 
     expect(await lab.runCommand('alpha', ['apply', '--local'])).toMatchObject({ code: 0 });
     await waitUntil(

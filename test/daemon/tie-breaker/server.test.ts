@@ -301,10 +301,11 @@ describe('the network', () => {
     const nested = '['.repeat(50_000) + ']'.repeat(50_000);
     const parse = vi.spyOn(JSON, 'parse');
     cleanUps.push(() => parse.mockRestore());
-    for (const fields of [`"body":${nested}`, `"body":"","more":${nested}`, `"more":${nested},"body":""`])
+    for (const fields of [`"body":${nested}`, `"body":"","more":${nested}`, `"more":${nested},"body":""`]) {
       expect(decodeRequest(identity, Buffer.from(`{"protocol":1,"cluster":"shop",${fields},"macs":[]}`))).toBe(
         'protocol',
       );
+    }
     expect(parse).toHaveBeenCalled();
     expect(parse.mock.calls.filter(([text]) => text.length > 1024 && !text.startsWith('"'))).toEqual([]);
   });
@@ -316,8 +317,9 @@ describe('the network', () => {
       [0, 1],
       [1, 5],
       [5, 70_000],
-    ])
+    ]) {
       expect(reader.add(frame.subarray(from, to))).toBe('incomplete');
+    }
     expect(frame.subarray(4).equals(reader.add(frame.subarray(70_000)) as Buffer)).toBe(true);
     expect(reader.add(Buffer.from([0, 0x10, 0, 1]))).toBe('invalid');
   });

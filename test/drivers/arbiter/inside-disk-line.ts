@@ -21,7 +21,7 @@ function put(storageId: string, writes: number): DiskRequest {
 
 /** Returns the PID of the child process that has the disk open. */
 function ioProcess(): number {
-  for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name)))
+  for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
     try {
       const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
       const parent = Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[1]);
@@ -30,6 +30,7 @@ function ioProcess(): number {
     } catch {
       // The process has exited in the meantime.
     }
+  }
   throw new Error('nobody has the disk open');
 }
 

@@ -117,8 +117,9 @@ describe('a command run by the keeper', () => {
       run('sleep 60');
     }
     for (let round = 0; round < 2; round++) {
-      for (const program of ['c', 'a', 'b'])
+      for (const program of ['c', 'a', 'b']) {
         await waitForRun(run('true', { run: { ...newRun('monitor'), program }, watch: true }));
+      }
       expect(watched).toEqual(daemons);
       keeper.close();
       connect();
@@ -143,11 +144,12 @@ describe('a command run by the keeper', () => {
   test('the process supervisor refuses to run a program that is missing or writable by other users', async () => {
     writeFileSync(join(runDir, 'open'), '#!/bin/sh\n', { mode: 0o777 });
     execFileSync('chmod', ['0777', join(runDir, 'open')]);
-    for (const path of ['/no/such', join(runDir, 'open')])
+    for (const path of ['/no/such', join(runDir, 'open')]) {
       expect(await waitForRun(run('', { command: [path] }))).toMatchObject({
         isBegun: false,
         outcome: { how: 'refused' },
       });
+    }
   });
 
   test('if a command is allowed to leave background processes, they keep running until it is stopped with SIGTERM and then SIGKILL', async () => {

@@ -261,8 +261,9 @@ describe.skipIf(!asRoot)('the counting of clients', { timeout: TIMEOUT_MS }, () 
   it('the gate accepts the rules, and a firewall reload is reported as a gap', { tags: 'release' }, async () => {
     node.run('nft', 'add table inet other');
     watcher.drainMessages();
-    for (let i = 0; i < 2; i++)
+    for (let i = 0; i < 2; i++) {
       expect(await watcher.next(() => true)).toMatchObject({ kind: 'clients-counted', isCounting: true });
+    }
     node.run('nft', 'flush ruleset');
     await nextInput(false);
     const readings = await read(3);

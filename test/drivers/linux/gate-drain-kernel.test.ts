@@ -42,10 +42,11 @@ describe.skipIf(!asRoot)('drains on the running kernel (needs root)', { timeout:
   afterEach(() => network.end());
 
   it('M6: a packet passes between the nodes at most twice, although both rewrite their source MAC address', async () => {
-    for (const [i, node] of [a, b].entries())
+    for (const [i, node] of [a, b].entries()) {
       node.nft(`table netdev bond { chain out { type filter hook egress device eth0 priority 0
         ip daddr ${VIPS[0]} counter ether saddr set 02:00:00:00:aa:0${i}
         ip6 daddr ${VIPS[1]} counter ether saddr set 02:00:00:00:aa:0${i}; }; }`);
+    }
     const passes = (node: Host) =>
       [...node.nft('list table netdev bond').matchAll(/packets (\d+)/g)].map(([, count]) => Number(count));
     expect(await ask(client, to(7001, 20_000))).toEqual(['a', 'a']);

@@ -104,8 +104,9 @@ async function write(writer: Writer, held: string[], forMs: number | null) {
 
 /** Adds the virtual IPs to the node. */
 function addAddresses(addresses = BOTH): void {
-  for (const address of addresses)
+  for (const address of addresses) {
     a.ip(address.includes(':') ? `addr add ${address}/128 dev eth0 nodad` : `addr add ${address}/32 dev eth0`);
+  }
 }
 
 /** Gives the client permanent neighbor entries, so that address resolution does not affect the measurement. */
@@ -220,8 +221,9 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
   it('G1: the gate drops a neighbor advertisement for a virtual IP even if it is sent from another source address', async () => {
     const writer = await startWriter();
     // The kernel answers for a proxied address from one of its own addresses.
-    for (const setting of ['conf/all/forwarding=1', 'conf/eth0/proxy_ndp=1', 'neigh/eth0/proxy_delay=0'])
+    for (const setting of ['conf/all/forwarding=1', 'conf/eth0/proxy_ndp=1', 'neigh/eth0/proxy_delay=0']) {
       a.run('sysctl', '-qw', `net/ipv6/${setting}`);
+    }
     a.ip(`neigh add proxy ${V6} dev eth0`);
     const isKnown = (): boolean => {
       answers(V6);
@@ -284,8 +286,9 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
       ['ipv4/conf/NIC/arp_ignore', '1'],
       ['ipv4/conf/NIC/rp_filter', '2'],
       ['ipv6/conf/NIC/addr_gen_mode', '1'],
-    ] as const)
+    ] as const) {
       a.run('sysctl', '-qw', `net/${setting.replace('NIC', nic)}=${value}`);
+    }
     a.ip(`link set ${nic} up`);
     // When an IPv6 address is added, the kernel immediately reports the multicast groups that it joins.
     a.ip(`addr add ${V4}/32 dev ${nic}`);
@@ -311,8 +314,9 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
       'add table ip nat',
       'add chain ip nat pre { type nat hook prerouting priority -100; }',
       'add rule ip nat pre ip daddr 10.77.9.200 icmp type echo-request dnat to 10.77.9.1',
-    ])
+    ]) {
       nft(a, line);
+    }
     await write(writer, [V4], 60_000);
     expect(answers(V4)).toBe(true);
     await write(writer, [], null);
@@ -332,8 +336,9 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
         'add table ip nat',
         'add chain ip nat pre { type nat hook prerouting priority -100; }',
         `add rule ip nat pre ip daddr ${V4} dnat to ${at}`,
-      ])
+      ]) {
         nft(a, line);
+      }
       await startServer('pour', [at], on);
       await write(writer, [V4], 60_000);
       const asker = await startAsker(V4);
@@ -451,8 +456,9 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
     addAddresses();
     await write(writer, BOTH, 60_000);
     nft(a, 'flush ruleset');
-    for (const line of ['delete table inet baton', 'flush chain inet baton in', 'add rule arp baton out accept'])
+    for (const line of ['delete table inet baton', 'flush chain inet baton in', 'add rule arp baton out accept']) {
       expect(errorOutput(() => nft(a, line))).toMatch(/Operation not permitted/);
+    }
     expect(BOTH.map((address) => answers(address))).toEqual([true, true]);
     const second = start<ToWriter, FromWriter>(a, WRITER, setting());
     expect((await second.next(is('noted'))).text).toMatch(
@@ -526,8 +532,9 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
     const askers = await Promise.all(BOTH.map(startAsker));
     const expectAnswersFromNowOn = async (): Promise<void> => {
       const now = Number(process.hrtime.bigint()) / 1e6;
-      for (const asker of askers)
+      for (const asker of askers) {
         await expect.poll(async () => Math.max(...(await asker())), { timeout: 10_000 }).toBeGreaterThan(now + 300);
+      }
     };
     await first.end();
     await expectAnswersFromNowOn();

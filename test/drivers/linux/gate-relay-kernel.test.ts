@@ -209,8 +209,9 @@ describe.skipIf(!asRoot)('relayed moves on the running kernel (needs root)', { t
   it('a relay that the kernel rejects leaves the gate open, and a restarted daemon removes the relays of the previous one', async () => {
     await network.start();
     const refused = async (): Promise<void> => {
-      for (const wrong of [{ nic: 'a-name-that-is-too-long' }, { peerMac: '02:00' }])
+      for (const wrong of [{ nic: 'a-name-that-is-too-long' }, { peerMac: '02:00' }]) {
         expect(await a.tryWrite([], [a.relay('forwarding', false, wrong)])).toMatchObject({ ok: false, why: 'failed' });
+      }
       await a.write(VIPS);
     };
     expect(await streams(refused)).toEqual(both('a'));
@@ -277,7 +278,7 @@ describe.skipIf(!asRoot)('relayed moves on the running kernel (needs root)', { t
     await writes[1]!();
     expect(await answers()).toEqual(['a', 'b']);
 
-    for (const [i, node] of [a, b].entries())
+    for (const [i, node] of [a, b].entries()) {
       for (const script of ['flush ruleset', `flush ruleset\n${node.nft('list ruleset')}`]) {
         client.sendTo(node);
         // The gate's process is suspended, so that the requests for the other node arrive before the rules are back.
@@ -293,6 +294,7 @@ describe.skipIf(!asRoot)('relayed moves on the running kernel (needs root)', { t
         expect(distinct(await delayed)).toBe(node === a ? 'b' : 'a');
         expect(await answers()).toEqual(['a', 'b']);
       }
+    }
 
     // A connection that neither node knows is still reset, and the guard ends with the drain.
     a.nft('add table inet mute; add chain inet mute out { type filter hook output priority 0; policy drop; }');

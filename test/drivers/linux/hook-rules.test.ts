@@ -9,10 +9,13 @@ function matches(rule: Rule, address: Buffer): boolean {
   const header = Buffer.concat([Buffer.alloc(address.length === 4 ? 12 : 8), address]);
   let register = Buffer.alloc(0);
   for (const step of rule) {
-    if (step.do === 'payload') register = header.subarray(step.offset, step.offset + step.length);
-    else if (step.do === 'mask')
+    if (step.do === 'payload') {
+      register = header.subarray(step.offset, step.offset + step.length);
+    } else if (step.do === 'mask') {
       register = Buffer.from(Buffer.from(step.bytes, 'hex').map((mask, i) => mask & register[i]!));
-    else if (step.do !== 'equal' || step.bytes !== register.toString('hex')) return false;
+    } else if (step.do !== 'equal' || step.bytes !== register.toString('hex')) {
+      return false;
+    }
   }
   return true;
 }

@@ -31,8 +31,9 @@ describe('the link table', () => {
   });
   it('the link table handles two links that swap names through a temporary name', () => {
     const table = new LinkTable();
-    for (const each of [link(3, 'eth0'), link(4, 'eth1'), link(3, 'tmp'), link(4, 'eth0'), link(3, 'eth1')])
+    for (const each of [link(3, 'eth0'), link(4, 'eth1'), link(3, 'tmp'), link(4, 'eth0'), link(3, 'eth1')]) {
       table.put(each);
+    }
     expect([table.indexOf('eth0'), table.indexOf('eth1'), table.indexOf('tmp')]).toEqual([4, 3, undefined]);
   });
   it('the link table keeps a name that a new link has taken when the old link is deleted', () => {

@@ -20,8 +20,9 @@ export class NamespaceProcess<In, Out> {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       serialization: 'json',
     });
-    for (const stream of [this.#child.stdout, this.#child.stderr])
+    for (const stream of [this.#child.stdout, this.#child.stderr]) {
       stream?.on('data', (chunk) => (this.#printed += String(chunk)));
+    }
     this.#child.on('message', (message) => {
       this.#messages.push(message as Out);
       this.#wakeWaiter();
@@ -52,8 +53,9 @@ export class NamespaceProcess<In, Out> {
     ms = 60_000,
   ): Promise<T> {
     for (const deadline = performance.now() + ms; ;) {
-      for (let message = this.#messages.shift(); message !== undefined; message = this.#messages.shift())
+      for (let message = this.#messages.shift(); message !== undefined; message = this.#messages.shift()) {
         if (isWanted(message)) return message as T;
+      }
       if (this.#hasExited) throw new Error(`the process ended\n${this.#printed}`);
       const left = deadline - performance.now();
       if (left <= 0) throw new Error(`not said within ${ms} ms\n${this.#printed}`);

@@ -68,8 +68,9 @@ describe.skipIf(!asRoot)('cluster faults in the network namespace lab (needs roo
   const inject = (fault: string): Promise<void> => lab.injectFault(parseFault(fault));
   const heal = (fault: string): Promise<void> => lab.clearFault(parseFault(fault));
   const put = async (node: string): Promise<void> => {
-    for (const address of FLOATING)
+    for (const address of FLOATING) {
       await inside(node, 'ip', 'address', 'add', address, 'dev', 'eth0', ...(address.includes(':') ? ['nodad'] : []));
+    }
   };
   const takeOff = async (node: string): Promise<void> => {
     for (const address of FLOATING) await inside(node, 'ip', 'address', 'delete', address, 'dev', 'eth0');

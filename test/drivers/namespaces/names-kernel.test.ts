@@ -23,8 +23,9 @@ describe('namespace names of a lab', () => {
   it('each test network gets a new namespace name prefix that belongs to the current process', () => {
     const [a, b] = [nextLabNamePrefix(), nextLabNamePrefix()];
     expect(a).not.toBe(b);
-    for (const prefix of [a, b])
+    for (const prefix of [a, b]) {
       expect([isLeftoverLabName(prefix), isLeftoverLabName(`${prefix}-alpha`)]).toEqual([false, false]);
+    }
   });
 
   it('a lab namespace counts as a leftover if its process has exited or its PID was reused', async () => {

@@ -44,12 +44,15 @@ describe('the scenarios that ship with baton', () => {
       );
       const nics = [...wiring.cables.map((cable) => `${cable.owner}.${cable.nic}`), ...lags];
       for (const nic of nicsNamed(scenario)) expect(nics).toContain(nic);
-      for (const fault of faultsOf(scenario))
+      for (const fault of faultsOf(scenario)) {
         if ('at' in fault && fault.at) expect(nics).toContain(`${fault.at.node}.${fault.at.nic}`);
-      for (const line of Object.values(topology.routes).flat())
+      }
+      for (const line of Object.values(topology.routes).flat()) {
         expect(parseRoute(line).nic).toMatch(/^(eth|bond|team)/);
-      for (const { at, expect: expected } of scenario.steps)
+      }
+      for (const { at, expect: expected } of scenario.steps) {
         expect(at + (expected ? withinMsOf(expected) : 0)).toBeLessThanOrEqual(scenario.until);
+      }
       const probed = Object.values(topology.clients).flatMap((client) => client.probes);
       const asked = [
         ...Object.keys(scenario.always.outage),

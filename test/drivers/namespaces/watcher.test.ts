@@ -13,8 +13,9 @@ function watch(...answers: [node: string, round: number, at: number, watcher?: s
   const watch = new AddressOwnerObserver((mac) => nodes[mac] ?? null);
   const asked = new Map<string, number>();
   for (const [node, round, at, watcher = 'w'] of answers) {
-    for (let r = (asked.get(watcher) ?? 0) + 1; r <= round; r++)
+    for (let r = (asked.get(watcher) ?? 0) + 1; r <= round; r++) {
       watch.handleReport(watcher, { round: r, asked: r * 20 });
+    }
     asked.set(watcher, Math.max(round, asked.get(watcher) ?? 0));
     watch.handleReport(watcher, { who: ADDRESS, round, at, mac: macOf(node) });
   }

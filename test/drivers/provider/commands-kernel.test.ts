@@ -114,8 +114,9 @@ describe.skipIf(!asRoot)('the shipped provider commands (needs root)', { timeout
 
     it('unassign first if the API refuses to reassign', async () => {
       api.refusesReassignment = true;
-      for (const step of ['moves it', 'has it already'])
+      for (const step of ['moves it', 'has it already']) {
         expect(await hetzner()('claim', '4711'), step).toEqual(ACCEPTED);
+      }
       expect(api.servers['203.0.113.10']).toBe(4711);
       expect(api.requests.filter(({ line }) => line.includes('unassign'))).toHaveLength(1);
     });

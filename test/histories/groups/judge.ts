@@ -36,8 +36,9 @@ function harmsBeyond(comparison: GroupComparison, kinds: readonly GroupTradeOffK
   if (endsDown(candidate) && !endsDown(reference)) harms.push('down-at-end');
   if (lostMs > SPREAD_MS) harms.push('longer-outage');
   // Restarts are a fair price for a clearly shorter outage.
-  if (restarts.length > reference.restarts.length + SPARE_RESTARTS && lostMs > -SPREAD_MS)
+  if (restarts.length > reference.restarts.length + SPARE_RESTARTS && lostMs > -SPREAD_MS) {
     harms.push('database-restarts');
+  }
   return harms;
 }
 

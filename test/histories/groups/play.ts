@@ -45,10 +45,12 @@ function scenarioOf({ seed, shape, nodes, nodeTimeoutMs, startTimeoutMs, failbac
 }
 
 function lastingFaultsOf(event: GroupEvent, { history: { nodes }, nowMs, uptimeMs }: Moment): string[] {
-  if (event.is === 'slow')
+  if (event.is === 'slow') {
     return nodes.map((node) => `program-slow ${node} ${event.package} ${event.command} ${event.lastsMs}ms`);
-  if (event.is === 'warm-up')
+  }
+  if (event.is === 'warm-up') {
     return nodes.filter((it) => uptimeMs(it, 'db') < event.lastsMs).map((it) => `program-fail ${it} app start 2`);
+  }
   if (!('fromMs' in event) || !isDuring(event, nowMs)) return [];
   if (event.is === 'fails') return [`program-fail ${event.node} ${event.package} start 2`];
   if (event.is === 'hangs') return [`program-hang ${event.node} ${event.package} start`];

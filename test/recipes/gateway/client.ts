@@ -27,8 +27,9 @@ export class GatewayClient {
     const site = this.#site;
     await site.untilBatonIsReady();
     await site.untilAdvertisedTo(site.pc);
-    for (const address of INTERNET)
+    for (const address of INTERNET) {
       site.spawn(site.pc, 'bash', '-c', `cat < /dev/tcp/${address}/80 > ${join(site.folder, address)}`);
+    }
     await this.assertOnline();
   }
 

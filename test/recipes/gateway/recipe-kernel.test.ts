@@ -56,8 +56,9 @@ describe.skipIf(reason)(`the gateway recipe ${reason ?? ''}`, { timeout: LONG },
           await host.run('systemctl stop vpn || true; systemd-run --collect --unit vpn openvpn /etc/openvpn/vpn.conf');
         }
       };
-      for (const { host } of site.servers)
+      for (const { host } of site.servers) {
         await host.run('apt install openvpn; nft insert rule inet gateway input udp dport 1194 accept');
+      }
       await serveWith(replaced(options, 'multihome\n', ''));
       writeFileSync(`${site.folder}/vpn.conf`, `${common}remote 203.0.113.100\nnobind\nkeepalive 2 10\n`);
       const vpn = site.spawn(site.provider, 'sh', '-c', `openvpn ${site.folder}/vpn.conf >&2`);

@@ -153,10 +153,11 @@ export class GatewaySite {
 
   async untilBatonIsReady(): Promise<void> {
     // A guest answers probes so late that it causes warnings, and it needs many seconds for each command.
-    if (this.#options.hasGuest)
+    if (this.#options.hasGuest) {
       return this.until('the standby is ready', () =>
         this.servers[1]!.host.succeeds('baton package move gateway --dry-run'),
       );
+    }
     await Promise.all(
       this.servers.map(({ host }) => this.until(`${host.name} is ready`, () => host.succeeds('baton status --check'))),
     );

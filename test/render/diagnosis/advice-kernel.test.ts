@@ -76,12 +76,14 @@ describe.skipIf(reasonToSkip('curl'))('the advice of baton status', () => {
       await lab.waitForOwner(VIRTUAL_IP, 'alpha');
       await waitUntilServed(lab);
       // An exclusive package without a fence agent always reports `no-fencing`, so the cluster is never healthy.
-      if (outage.web !== EXCLUSIVE) await lab.waitUntilHealthy(['beta']);
-      else
+      if (outage.web !== EXCLUSIVE) {
+        await lab.waitUntilHealthy(['beta']);
+      } else {
         await vi.waitFor(async () => {
           const { ready } = (await lab.status('beta'))!.packages[0]!;
           expect(ready?.blockers).toMatchObject([{ code: 'no-fencing' }]);
         }, PATIENCE);
+      }
       await takeSteps(lab, outage.steps);
       await followAdvice(lab, outage, (node, line) => shell(lab, node, line));
     });

@@ -72,12 +72,13 @@ test('every node gives a problem of the cluster the same key, which stays when t
   const lab = await labAfter(['cut beta.eth1']);
   for (const node of NODES) expect(await kindsByKey(lab, node)).toEqual({ 'nic beta eth1': 'nic-down' });
   await takeSteps(lab, ['cut beta.eth0', 'wait 6']);
-  for (const node of NODES)
+  for (const node of NODES) {
     expect(await kindsByKey(lab, node)).toEqual({
       'nic beta eth0': 'nic-down',
       'nic beta eth1': 'nic-down',
       'no-standby web': 'no-standby',
     });
+  }
 });
 
 test('a node keeps its key when its kind of problem changes', async () => {

@@ -10,8 +10,9 @@ test.each(['alpha', 'beta'])('the commands in the status on %s end an outage aft
   expect(lab.currentOwner(VIRTUAL_IP)).toBeNull();
   const [, line = ''] = /If only beta has the fault, run `([^`]+)`/.exec(advice) ?? [];
   expect(line, advice).not.toBe('');
-  for (const command of line.split(' && '))
+  for (const command of line.split(' && ')) {
     expect(await lab.runCommand(node, command.split(' ').slice(1))).toMatchObject({ code: 0 });
+  }
   await takeSteps(lab, ['wait 3']);
   expect(lab.currentOwner(VIRTUAL_IP)).toBe('alpha');
 });

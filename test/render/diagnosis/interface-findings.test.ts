@@ -7,8 +7,9 @@ import { daemonWithQuality, LOSSY } from '../text/lossy-status.js';
 function problemsWith(primary: Partial<NicStatus>): Problem[] {
   const { status } = daemonWithQuality(LOSSY);
   Object.assign(status.nics[0]!, primary);
-  if (primary.reason === 'lossy')
+  if (primary.reason === 'lossy') {
     status.alarms = [{ since: 0, what: 'link-degraded', about: { nic: 'eth0' }, text: 'eth0 on alpha loses 5%' }];
+  }
   return diagnose(status);
 }
 

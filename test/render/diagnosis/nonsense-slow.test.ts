@@ -79,8 +79,9 @@ function scramble<T>(value: T): T {
 
 function speakNonsense(): void {
   const wording = ENGLISH as unknown as Record<string, (...args: unknown[]) => unknown>;
-  for (const [name, method] of Object.entries(wording))
+  for (const [name, method] of Object.entries(wording)) {
     vi.spyOn(wording, name).mockImplementation((...args) => scramble(method(...args) ?? null) ?? undefined);
+  }
 }
 
 function rename<T>(value: T, names: Record<string, string>): T {

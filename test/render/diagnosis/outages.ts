@@ -203,10 +203,13 @@ export function outageScenario(web: object = {}, others: object = {}): Scenario 
 export async function takeSteps(lab: SimulatorLab | NamespacesLab, steps: readonly string[] = []): Promise<void> {
   for (const step of steps) {
     const [first = '', ...rest] = step.split(' ');
-    if (first === 'wait') await lab.runUntil(lab.now() + 1000 * Number(rest[0]));
-    else if (first === 'heal') await lab.clearFault(parseFault(rest.join(' ')));
-    else if (!first.endsWith(':')) await lab.injectFault(parseFault(step));
-    else {
+    if (first === 'wait') {
+      await lab.runUntil(lab.now() + 1000 * Number(rest[0]));
+    } else if (first === 'heal') {
+      await lab.clearFault(parseFault(rest.join(' ')));
+    } else if (!first.endsWith(':')) {
+      await lab.injectFault(parseFault(step));
+    } else {
       const { code, stderr } = await lab.runCommand(first.slice(0, -1), rest);
       // The moves in these steps are meant to fail.
       if (rest[1] !== 'move') expect(code, stderr).toBe(0);
@@ -230,6 +233,7 @@ export function expectAdvice(output: string, { cause, command, condition }: Outa
   if (command === undefined) expect(firstCommand(output).command, output).toMatch(/^$|^baton why /);
   else expect(firstCommand(output).command, output).toBe(command);
   if (condition) expect(firstCommand(output).condition).toMatch(condition);
-  for (const line of output.split('\n').filter((it) => /node fenced|--force|package clear/.test(it)))
+  for (const line of output.split('\n').filter((it) => /node fenced|--force|package clear/.test(it))) {
     expect(line).toMatch(/if you are certain/i);
+  }
 }

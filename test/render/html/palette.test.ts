@@ -56,12 +56,13 @@ describe.each([
   );
 
   it('no node has a color that could be mistaken for a health state', () => {
-    for (const [name, { fill, edge }] of Object.entries(tones).filter(([name]) => name.startsWith('node')))
+    for (const [name, { fill, edge }] of Object.entries(tones).filter(([name]) => name.startsWith('node'))) {
       for (const color of [fill, edge]) {
         // Blue is the strongest channel in every hue from cyan to purple, and in none from red to green.
         const [red, green, blue] = [1, 3, 5].map((at) => parseInt(color.slice(at, at + 2), 16));
         expect(blue, `${name} ${color}`).toBeGreaterThan(Math.max(red!, green!));
       }
+    }
   });
 
   it('text on a switch in the topology drawing has enough contrast', () => {

@@ -15,8 +15,9 @@ describe('what a seed generates', () => {
       const { injections, endsAt } = generateSchedule(seed, generateCluster(seed));
       for (const injection of injections) {
         expect(injection.at).toBeLessThan(endsAt);
-        if (injection.do === 'inflict' && !injection.fault.startsWith('isolate'))
+        if (injection.do === 'inflict' && !injection.fault.startsWith('isolate')) {
           expect(() => parseFault(injection.fault), injection.fault).not.toThrow();
+        }
       }
     }
   });
@@ -31,8 +32,9 @@ describe('what a seed generates', () => {
       for (const key of ['fence', 'fenceAgents'].filter((one) => one in cluster)) seen.add(key);
       if (cluster['quorum'] === 'none') seen.add('quorum none');
       if (generated.hasLine) seen.add('serial');
-      for (const injection of generateSchedule(seed, generated).injections)
+      for (const injection of generateSchedule(seed, generated).injections) {
         seen.add(injection.do === 'inflict' ? injection.fault.split(' ')[0]! : injection.do);
+      }
     }
     const expected = [
       '1 nodes',
@@ -45,8 +47,9 @@ describe('what a seed generates', () => {
       'no arbiter',
       'quorum none',
     ];
-    for (const one of [...expected, 'serial', 'fence', 'fenceAgents', 'ask', 'command', 'slow-disk'])
+    for (const one of [...expected, 'serial', 'fence', 'fenceAgents', 'ask', 'command', 'slow-disk']) {
       expect(seen, one).toContain(one);
+    }
     expect(seen.size).toBeGreaterThan(60);
   });
 

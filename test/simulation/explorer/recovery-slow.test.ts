@@ -35,8 +35,9 @@ describe('L3: operators undo a manual interface switch, because a MAC that could
     const generated = generateClusterWith(true);
     const commands = primaryNicFailbackCommands(scheduleOf(generated, [switched]), generated, ['beta']);
     expect(commands.length).toBeGreaterThan(0);
-    for (const { node, command } of commands)
+    for (const { node, command } of commands) {
       expect(`${node}: ${command}`).toBe('beta: link switch --net public --to eth0');
+    }
   });
 
   it("without automatic failback, the simulation's recovery phase switches every node back to its primary NIC by command (seed 111057)", () => {

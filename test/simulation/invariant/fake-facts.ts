@@ -47,8 +47,9 @@ export class FakeHost implements ActualHostState {
   }
 
   *nics(): Iterable<ActualNicState> {
-    for (const [name, addresses] of Object.entries(this.on))
+    for (const [name, addresses] of Object.entries(this.on)) {
       yield { name, admin: true, carrier: !this.dark.has(name), addresses };
+    }
   }
 
   routes(): readonly Route[] {

@@ -48,15 +48,23 @@ async function fixture(spec: StrategyClusterSpec, nic = 'eth0') {
   const run = async (steps: readonly string[]): Promise<void> => {
     for (const step of steps) {
       const [verb, node = ''] = step.split(' ');
-      if (verb === 'wait') wait(Number(node));
-      else if (verb === 'halt' || verb === 'refused-halt') ask({ ask: 'node-halt', node }, verb === 'halt');
-      else if (verb === 'run') ask({ ask: 'node-run', node });
-      else if (verb === 'transfer')
+      if (verb === 'wait') {
+        wait(Number(node));
+      } else if (verb === 'halt' || verb === 'refused-halt') {
+        ask({ ask: 'node-halt', node }, verb === 'halt');
+      } else if (verb === 'run') {
+        ask({ ask: 'node-run', node });
+      } else if (verb === 'transfer') {
         rule.journalled(eventFrom(facts, node, { event: 'role', to: 'coordinator', cause: 'role-transferred' }));
-      else if (verb === 'remove') ask({ ask: 'node-remove', node });
-      else if (verb === 'fence' || verb === 'unfence') device.act(verb === 'fence' ? 'off' : 'on', node);
-      else if (verb === 'heal') await lab.clearFault(parseFault(step.slice('heal '.length)));
-      else await lab.injectFault(parseFault(step));
+      } else if (verb === 'remove') {
+        ask({ ask: 'node-remove', node });
+      } else if (verb === 'fence' || verb === 'unfence') {
+        device.act(verb === 'fence' ? 'off' : 'on', node);
+      } else if (verb === 'heal') {
+        await lab.clearFault(parseFault(step.slice('heal '.length)));
+      } else {
+        await lab.injectFault(parseFault(step));
+      }
     }
   };
   const isOutageReported = (forMs = 1): boolean => {

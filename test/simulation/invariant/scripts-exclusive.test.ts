@@ -23,8 +23,9 @@ describe('S11 scripts exclusive', () => {
 
   it('S11: the invariant checker reports a package that starts while it is still stopping', () => {
     const { facts, become } = fixture();
-    for (const [from, to] of ['halted starting', 'starting running', 'running halting'].map((x) => x.split(' ')))
+    for (const [from, to] of ['halted starting', 'starting running', 'running halting'].map((x) => x.split(' '))) {
       become('alpha', from!, to!);
+    }
     expect(facts.violations).toEqual([]);
     become('alpha', 'halting', 'starting');
     expect(facts.violations).toEqual([

@@ -129,11 +129,12 @@ describe('the topology layout of every bundled scenario', () => {
         ]);
         for (const b of boxes.slice(i + 1)) expect([name, overlap(a, b)]).toEqual([name, false]);
       }
-      for (const node of plan.nodes)
+      for (const node of plan.nodes) {
         for (const [i, nic] of node.nics.entries()) {
           expect([name, nic.x >= node.x && nic.x + nic.width <= node.x + node.width]).toEqual([name, true]);
           for (const other of node.nics.slice(i + 1)) expect([name, overlap(nic, other)]).toEqual([name, false]);
         }
+      }
     }
   });
 

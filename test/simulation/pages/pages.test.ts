@@ -237,8 +237,9 @@ describe('an audit', () => {
       'Version: baton 0.9.0',
       'Date: 2027-01-02 03:04:05 UTC',
       'f00d'.repeat(16),
-    ])
+    ]) {
       expect(text).toContain(words);
+    }
     expect(textOf(renderAuditReport({ ...audit, findings: [] }))).toContain('single points of failure none');
   });
 

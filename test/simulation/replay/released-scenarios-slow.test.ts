@@ -62,7 +62,7 @@ function testScenarios(scenarios: Record<string, () => string>, release: Release
   }, RECORDING_TIMEOUT_MS);
   afterAll(() => removeDirectory(folder));
 
-  for (const { name, always } of sample)
+  for (const { name, always } of sample) {
     test(`${name} replays`, async () => {
       const recordings = join(folder, `${name}-1`);
       const all = readdirSync(recordings).map((it) => join(recordings, it));
@@ -76,6 +76,7 @@ function testScenarios(scenarios: Record<string, () => string>, release: Release
       if (!always.excused.includes(report.violation?.invariant ?? '')) expect(report.violation).toBeUndefined();
       if (release === null) expect(report.recordings.filter(({ differs }) => differs)).toEqual([]);
     });
+  }
 }
 
 describe('recorded by this version:', () => {
@@ -84,7 +85,10 @@ describe('recorded by this version:', () => {
 });
 
 const reason = whyReleasesUnavailable();
-if (reason !== null) test.skip(`recorded by a release ${reason}`);
-else
-  for (const release of SELECTED_RELEASES)
+if (reason !== null) {
+  test.skip(`recorded by a release ${reason}`);
+} else {
+  for (const release of SELECTED_RELEASES) {
     describe(`recorded by ${release}:`, () => testScenarios(shippedScenarios(release), release));
+  }
+}

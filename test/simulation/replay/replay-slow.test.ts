@@ -42,9 +42,10 @@ async function without(path: string, name: string, firstMs: number): Promise<str
   const tape = await openRecording(path);
   const player = new RecordingPlayer(tape);
   const rest: RecordedInput[] = [];
-  for await (const entry of readRecordedInputs(tape))
+  for await (const entry of readRecordedInputs(tape)) {
     if (entry.at < tape.start.at + firstMs) player.step(entry);
     else rest.push(entry);
+  }
   const { at, commonAt } = rest[0]!;
   const start = { ...tape.start, at, ...(commonAt !== undefined && { commonAt }), state: player.machine.state };
   const to = join(folder, name);

@@ -127,13 +127,14 @@ const EDITS = [
   },
 ];
 
-for (const { edit, file, old, fails, notes = NOTHING, isInCi } of EDITS)
+for (const { edit, file, old, fails, notes = NOTHING, isInCi } of EDITS) {
   test(`${edit} ${fails ? 'fails' : 'passes'}`, { tags: isInCi ? [] : ['release'] }, async () => {
     const result = await audit(file, old);
     expect(result.failures).toMatch(fails ?? NOTHING);
     expect(result.notes).toMatch(notes);
     expect(result.isAccepted).toBe(fails === undefined);
   });
+}
 
 test('the limit applies to a trade-off too', { tags: 'release' }, async () => {
   expect((await audit(TIE_BREAKER, DRAIN, 6500)).failures).toMatch(/^drop in alpha.* exceeds the limit/);

@@ -116,11 +116,13 @@ function* judgeStatus(truth: Truth, { samples }: Claims): Disagreements {
     // A status may anticipate an outage.
     const isServed = covered(truth.outages, at - LAG_MS, at + 5000) === 0;
     const isDown = covered(truth.outages, at - LAG_MS, at) >= LAG_MS - 1;
-    if (isServed && (state === 'down' || state === 'stopped'))
+    if (isServed && (state === 'down' || state === 'stopped')) {
       yield [`status says ${state} while clients are served`, said];
+    }
     if (isDown && (state === 'up' || state === 'degraded')) yield ['status says served during an outage', said];
-    if (isServed && state === 'up' && ownedMs(truth, node, at - LAG_MS, at) === 0)
+    if (isServed && state === 'up' && ownedMs(truth, node, at - LAG_MS, at) === 0) {
       yield ['status names the wrong node', said];
+    }
     if (at < truth.endAt) continue;
     for (const { kind, text } of problems) {
       if (!REMEMBERED_PROBLEMS.includes(kind)) yield [`status has a problem after the repair (${kind})`, text];
@@ -140,8 +142,9 @@ function* judgeAlarms({ outages, faultAt, repairAt, isLasting }: Truth, { events
       if (standing.has(key)) yield [`alarm is raised twice (${cause})`, quote(line)];
       if (at > 0 && at < faultAt) yield [`alarm precedes the fault (${cause})`, quote(line)];
       if (isLasting && at > repairAt) yield [`alarm is raised after the repair (${cause})`, quote(line)];
-      if (isLasting && at < repairAt && raisedSinceFault.has(key))
+      if (isLasting && at < repairAt && raisedSinceFault.has(key)) {
         yield [`alarm returns within one fault (${cause})`, quote(line)];
+      }
       standing.add(key);
       if (at >= faultAt) raisedSinceFault.add(key);
     } else if (event === 'alarm-cleared') {
@@ -150,8 +153,9 @@ function* judgeAlarms({ outages, faultAt, repairAt, isLasting }: Truth, { events
       const looksHealthy = samples.find((it) => it.at > at)?.problems.length === 0;
       // A move ends the alarms about a package, although their cause remains.
       const isCured = line.package !== undefined && covered(outages, at, at + SAMPLE_MS) === 0;
-      if (isDuringFault && looksHealthy && !isCured)
+      if (isDuringFault && looksHealthy && !isCured) {
         yield [`alarm is resolved while the fault lasts (${cause})`, quote(line)];
+      }
     }
   }
 }
@@ -162,9 +166,11 @@ function* judgeTimeline(truth: Truth, { bars }: Claims, { nodeTimeoutMs }: Timin
     const downMs = covered(truth.outages, fromMs, toMs);
     const said = `"${text}" from ${ms(fromMs)} to ${ms(toMs)}`;
     if (nodes.includes(text)) {
-      if (lengthOf(bar) - ownedMs(truth, text, fromMs, toMs) > 2 * nodeTimeoutMs)
+      if (lengthOf(bar) - ownedMs(truth, text, fromMs, toMs) > 2 * nodeTimeoutMs) {
         yield ['timeline names the wrong node', said];
-      else if (downMs > LAG_MS) yield ['timeline shows a node during an outage', said];
+      } else if (downMs > LAG_MS) {
+        yield ['timeline shows a node during an outage', said];
+      }
     } else if (text !== 'unknown' && lengthOf(bar) - downMs > nodeTimeoutMs) {
       yield [`timeline shows "${text}" while clients are served`, said];
     }

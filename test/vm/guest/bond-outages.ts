@@ -26,7 +26,7 @@ const [contender, runs] = [process.argv[2] as BondContender, Number(process.argv
 
 async function measure(): Promise<BondOutages> {
   const outages: BondOutages = {};
-  for (let run = 0; run < runs; run++)
+  for (let run = 0; run < runs; run++) {
     for (const fault of [...PORT_FAULTS, 'uplink'] as const) {
       await restoreActivePorts();
       const [node] = await activeNodes();
@@ -34,6 +34,7 @@ async function measure(): Promise<BondOutages> {
         fault === 'uplink' ? dropFrames(['uplink'], 'dead') : dropFrames([`${node}-eth0`], fault);
       (outages[fault] ??= []).push(await observeClient(inject));
     }
+  }
   return outages;
 }
 

@@ -98,12 +98,13 @@ async function buildSwitches(bond: string): Promise<void> {
 
 async function buildHosts(bond: string, layout: Layout): Promise<void> {
   const { nic, isTagged, commands } = LAYOUTS[layout];
-  for (const host of ['client', 'router'] as const)
+  for (const host of ['client', 'router'] as const) {
     await runIpBatch(host, [
       'link set eth0 up',
       ...(isTagged ? [addVlan('eth0')] : []),
       `address add 10.77.0.${HOST_NUMBERS[host]}/24 dev ${isTagged ? 'eth0.7' : 'eth0'}`,
     ]);
+  }
   for (const node of NODES) {
     await runIpBatch(node, [
       'link set lo up',

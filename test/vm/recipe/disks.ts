@@ -89,8 +89,9 @@ export function hostFiles({ name, address, masked }: HostIdentity, addresses: Re
   image.text('etc/resolv.conf', '');
   image.link('etc/systemd/network/99-default.link', '/dev/null');
   for (const unit of [...MASKED, ...masked]) image.link(`etc/systemd/system/${unit}`, '/dev/null');
-  for (const generator of MASKED_GENERATORS)
+  for (const generator of MASKED_GENERATORS) {
     image.link(`etc/systemd/system-generators/systemd-${generator}-generator`, '/dev/null');
+  }
   // At boot, udev needs to process only the disks.
   image.text(
     'etc/systemd/system/systemd-udev-trigger.service.d/lab.conf',
@@ -100,8 +101,9 @@ export function hostFiles({ name, address, masked }: HostIdentity, addresses: Re
     'Before=network.target network-online.target\nWants=network.target\n[Service]\nType=oneshot\nRemainAfterExit=yes',
     `ExecStart=ip address add ${address}/24 dev eth0\nExecStart=ip link set eth0 up\nExecStart=-ip link set eth1 up`,
   ]);
-  for (const unit of ['batond.service', 'baton-gate.service'])
+  for (const unit of ['batond.service', 'baton-gate.service']) {
     image.text(`usr/lib/systemd/system/${unit}`, readFileSync(new URL(`docs/${unit}`, packageRoot()), 'utf8'));
+  }
   image.text('usr/local/bin/node', `#!/bin/sh\nexec /srv/shared/node ${V8_FLAG} "$@"\n`, 0o755);
   image.link('usr/local/bin/baton', '/srv/shared/baton/bin/baton.js');
   image.link('usr/share/doc/baton/examples', '/srv/shared/examples');

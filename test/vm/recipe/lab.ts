@@ -64,11 +64,14 @@ interface Sample {
 export function labConfig(sample: string): string {
   const fenceAgents = [{ command: ['/usr/local/sbin/power-switch'], action: 'reboot', cuts: 'power' }];
   const config = parse(sample) as Sample;
-  for (const interfaces of Object.values(config.nodes).flatMap((nets) => Object.values(nets)))
+  for (const interfaces of Object.values(config.nodes).flatMap((nets) => Object.values(nets))) {
     delete interfaces.standby;
-  for (const { ocf } of Object.values(config.packages).flatMap(({ resources }) => resources))
-    if (ocf)
+  }
+  for (const { ocf } of Object.values(config.packages).flatMap(({ resources }) => resources)) {
+    if (ocf) {
       Object.assign(ocf, { every: LAB_MONITOR_INTERVAL, timeout: '5m' }, 'depths' in ocf && { depths: { 10: '10m' } });
+    }
+  }
   return stringify({ ...config, fenceAgents, timing: LAB_TIMING });
 }
 

@@ -90,10 +90,13 @@ export class NfsClients {
   #take(lines: string): void {
     for (const line of lines.split('\n').filter((it) => it !== '')) {
       const [worker = '', time, kind, ...detail] = line.split(' ');
-      if (kind === 'ok') this.#workers.find(({ name }) => name === worker)?.times.push(Number(time));
-      else if (kind === 'failed' || kind === 'stolen' || kind === 'lost')
+      if (kind === 'ok') {
+        this.#workers.find(({ name }) => name === worker)?.times.push(Number(time));
+      } else if (kind === 'failed' || kind === 'stolen' || kind === 'lost') {
         this.faults.push({ worker, kind, detail: detail.join(' ') });
-      else throw new Error(`A client printed: ${line}`);
+      } else {
+        throw new Error(`A client printed: ${line}`);
+      }
     }
   }
 

@@ -64,8 +64,9 @@ async function followRecipe(lab: RecipeLab, report: (what: string) => void): Pro
   const page = replaced(readDoc('docs/recipes/postgresql.md'), '/dev/sdb', '/dev/vdc');
   const follow = async (heading: string): Promise<string> => {
     const outputs: string[] = [];
-    for (const { hosts, script } of stepsOf(page, heading))
+    for (const { hosts, script } of stepsOf(page, heading)) {
       outputs.push(...(await Promise.all(hosts.map((name) => lab.host(name).run(script)))));
+    }
     report(heading);
     return outputs.join('\n');
   };

@@ -32,11 +32,12 @@ export default class ArbiterClear extends BatonCommand {
     const { flags } = await this.parse(ArbiterClear);
     const { cluster } = readClusterFile(flags.config);
     const arbiter = configuredArbiter(cluster);
-    if (arbiter === undefined)
+    if (arbiter === undefined) {
       throw new CommandFailure(
         `${flags.config} does not configure an arbiter under "quorum", so there is nothing to clear`,
         EXIT.usage,
       );
+    }
     const cleared = await this.#clear(() =>
       clearArbiter(cluster, arbiter, {
         force: flags.force,
@@ -54,17 +55,19 @@ export default class ArbiterClear extends BatonCommand {
       const when = writtenAt === null ? '' : `, last written at ${writtenAt}`;
       this.log(`${place} ${cleared.did === 'cleared' ? 'held' : 'holds'} ${of}${when}`);
     }
-    if (cleared.found.length === 0)
+    if (cleared.found.length === 0) {
       this.log(`The arbiter has no record of cluster ${cluster.name}, so there is nothing to clear.`);
-    else if (flags['dry-run']) this.log('The arbiter would be cleared.');
-    else if (arbiter.kind === 'disk')
+    } else if (flags['dry-run']) {
+      this.log('The arbiter would be cleared.');
+    } else if (arbiter.kind === 'disk') {
       this.log('The arbiter was cleared. To use it for a new cluster, run: baton arbiter init');
-    else if (arbiter.kind === 'baton')
+    } else if (arbiter.kind === 'baton') {
       this.log(
         'The arbiter was cleared. As soon as all nodes are online, they add it as a new voter or form a new cluster.',
       );
-    else
+    } else {
       this.log(`The arbiter was cleared. A new cluster ${cluster.name} will form as soon as all its nodes are online.`);
+    }
     return cleared;
   }
 

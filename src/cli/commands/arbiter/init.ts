@@ -27,29 +27,34 @@ export default class ArbiterInit extends BatonCommand {
     const { flags } = await this.parse(ArbiterInit);
     const { cluster } = readClusterFile(flags.config);
     const paths = configuredArbiterDisks(cluster);
-    if (configuredArbiter(cluster)?.kind === 'baton')
+    if (configuredArbiter(cluster)?.kind === 'baton') {
       throw new CommandFailure(
         `${flags.config} configures a tie-breaker, which needs no initialization. To set it up, run on its host: ${JOIN_COMMAND}`,
         EXIT.usage,
       );
-    if (paths.length === 0)
+    }
+    if (paths.length === 0) {
       throw new CommandFailure(
         `${flags.config} does not configure a disk arbiter. Add: quorum: { arbiter: { disk: PATH } }`,
         EXIT.usage,
       );
+    }
     const dryRun = flags['dry-run'];
     const prepared = initializeConfiguredDisks(cluster, readClusterKeys(cluster.key), { force: flags.force, dryRun });
     if (typeof prepared === 'string') throw new CommandFailure(prepared);
     const nodes = cluster.nodes.map(({ name }) => name).join(', ');
     for (const { path, did, bytes, storageId } of prepared) {
-      if (did === 'kept') this.log(`${path} is already the arbiter of cluster ${cluster.name}, and was not changed.`);
-      else if (did === 'extended')
+      if (did === 'kept') {
+        this.log(`${path} is already the arbiter of cluster ${cluster.name}, and was not changed.`);
+      } else if (did === 'extended') {
         this.log(`${path} ${dryRun ? 'would get' : 'now has'} slots for the nodes ${nodes}.`);
-      else if (dryRun) this.log(`${path} would become the arbiter of cluster ${cluster.name}, using ${bytes} bytes.`);
-      else
+      } else if (dryRun) {
+        this.log(`${path} would become the arbiter of cluster ${cluster.name}, using ${bytes} bytes.`);
+      } else {
         this.log(
           `${path} is now the arbiter of cluster ${cluster.name}, using ${bytes} bytes (ID ${storageId.slice(0, 8)}).`,
         );
+      }
     }
     return prepared;
   }

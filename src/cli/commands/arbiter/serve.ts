@@ -21,8 +21,9 @@ export default class ArbiterServe extends BatonCommand {
   async run(): Promise<void> {
     const { flags } = await this.parse(ArbiterServe);
     const { listen } = flags;
-    if (listen !== undefined && isIP(listen) === 0)
+    if (listen !== undefined && isIP(listen) === 0) {
       throw new CommandFailure(`--listen needs an IP address without a port, but got "${listen}"`, EXIT.usage);
+    }
     const credentials = readCredentials(flags.credentials);
     await serveUntilStopped({ credentials, stateDir: flags['state-dir'], listen, log: (line) => this.log(line) }).catch(
       (error: unknown) => {

@@ -74,8 +74,9 @@ export default class ArbiterSet extends BatonCommand {
       findings = await check();
     }
     const error = findings.find(isError);
-    if (error !== undefined)
+    if (error !== undefined) {
       throw new CommandFailure(`${error.text}; ${error.fix}\nThe configuration file was not changed.`);
+    }
     this.log(`The tie-breaker ${address} answers.`);
     for (const { text, fix } of findings) this.log(`warning: ${text}; ${fix}`);
   }

@@ -61,8 +61,9 @@ function rowsForTask(task: CopyTask, status: NodeStatus): Row[] {
   const results = readResults(task).filter(({ tenure }) => tenure === held.tenure);
   return task.targets.map(({ node: to }) => {
     const last = results.find((it) => it.to === to);
-    if (last === undefined)
+    if (last === undefined) {
       return { ...job, to, text: 'has had no copy attempt since the package started on this node' };
+    }
     const { result, text, triedAt, goodAt } = last;
     return { ...job, to, result, text, triedAt, ...(goodAt && { goodAt }) };
   });

@@ -52,20 +52,24 @@ export default class NotifyTest extends BatonCommand {
     const { args, flags } = await this.parse(NotifyTest);
     const { cluster } = readClusterFile(flags.config);
     const receivers = selectReceivers(namedReceivers(cluster.notify), args.receiver ?? '', flags.config);
-    if (receivers.some((to) => commandOfReceiver(to) !== null))
+    if (receivers.some((to) => commandOfReceiver(to) !== null)) {
       await requireTrustedCommands(flags.config, cluster, flags['state-dir']);
+    }
     const message = testMessage(cluster.name, flags.severity);
     const progress = new ProgressLine();
     progress.show('Waiting up to 15 s for the receivers, or 60 s for a mail server');
     const tried = await Promise.all(receivers.map((it) => attempt(it, message))).finally(() => progress.end());
     const paint = colorizerFor(process.stdout);
     for (const { receiver, outcome, why, tookMs } of tried) {
-      if (outcome === 'failed') this.log(`${paint.bad('failed   ')} ${receiver}: ${why}`);
-      else if (outcome === 'taken') this.log(`${paint.good('delivered')} ${receiver} in ${formatTimeSpan(tookMs)}`);
-      else
+      if (outcome === 'failed') {
+        this.log(`${paint.bad('failed   ')} ${receiver}: ${why}`);
+      } else if (outcome === 'taken') {
+        this.log(`${paint.good('delivered')} ${receiver} in ${formatTimeSpan(tookMs)}`);
+      } else {
         this.log(
           `${paint.warn('sent     ')} ${receiver}: UDP does not confirm delivery, so check that the receiver got the message with id ${message.id}`,
         );
+      }
     }
     if (tried.some(({ outcome }) => outcome === 'failed')) process.exitCode = EXIT.refused;
     return tried;

@@ -102,15 +102,17 @@ export default class ScenarioExplore extends BatonCommand {
       return { from: Math.floor(Math.random() * 1e9), to: Infinity };
     }
     const match = SEEDS.exec(seeds);
-    if (!match)
+    if (!match) {
       throw new CommandFailure(
         `--seeds "${seeds}" is not valid. Use one number, or a range such as 1..100.`,
         EXIT.usage,
       );
+    }
     const from = Number(match[1]);
     const to = match[2] === undefined ? from : Number(match[2]);
-    if (to < from)
+    if (to < from) {
       throw new CommandFailure(`--seeds ${seeds} is an empty range. Put the smaller number first.`, EXIT.usage);
+    }
     return { from, to };
   }
 
@@ -121,8 +123,9 @@ export default class ScenarioExplore extends BatonCommand {
     const isSaved = file !== null && this.saveScenario(file, scenario!);
     if (json || violations.length === 0) return;
     for (const line of around) this.log(`  ${line}`);
-    for (const { invariant, at, text } of violations)
+    for (const { invariant, at, text } of violations) {
       this.log(`seed ${seed}: invariant ${invariant} was violated at ${at.toFixed(3)} ms: ${text}`);
+    }
     this.log(
       `  To repeat this run: baton scenario explore --seeds ${seed}${aim === undefined ? '' : ` --aim ${aim}`} --trace`,
     );

@@ -19,8 +19,9 @@ export default class ScenarioList extends BatonCommand {
     const listed = summarizeScenarios().filter(({ folder, summary }) =>
       [folder, summary.name, summary.title].some((text) => text.toLowerCase().includes(word?.toLowerCase() ?? '')),
     );
-    if (listed.length === 0)
+    if (listed.length === 0) {
       throw new CommandFailure(`no scenario matches "${word}". To see all, run: baton scenario list`, EXIT.usage);
+    }
     const format = word === undefined ? scenarioOverviewText : scenarioTitlesText;
     for (const line of format(listed, colorizerFor(process.stdout), terminalSize().width || LINE_WIDTH)) this.log(line);
     return listed.map(({ summary }) => summary);

@@ -76,28 +76,31 @@ export default class ScenarioReplay extends BatonCommand {
       const { renderReplayReport: diagramOfReplay } = await import('../../../simulation/pages/replay-page.js');
       this.log(`HTML report: ${await writeHtmlPage(diagramOfReplay(report), flags.html, 'replay.html')}`);
     }
-    if (report.violation !== undefined || report.recordings.some(({ differs }) => differs !== undefined))
+    if (report.violation !== undefined || report.recordings.some(({ differs }) => differs !== undefined)) {
       process.exitCode = EXIT.refused;
+    }
     if (flags.node === undefined) return report;
     return { ...report, timeline: report.timeline.filter(({ node }) => node === flags.node) };
   }
 }
 
 function requireRecordedNode(nodes: readonly string[], node: string): void {
-  if (!nodes.includes(node))
+  if (!nodes.includes(node)) {
     throw new CommandFailure(
       `--node ${node}: there is no recording of this node. The files contain recordings of ${nodes.join(', ')}.`,
       EXIT.usage,
     );
+  }
 }
 
 function parseUntilFlag(text: string): number {
   const time = duration.safeParse(/\d$/.test(text) ? `${text}s` : text);
-  if (!time.success)
+  if (!time.success) {
     throw new CommandFailure(
       `--until ${text} is not a valid time. Use a value such as 12.5s, 300ms or 2m.`,
       EXIT.usage,
     );
+  }
   return time.data;
 }
 

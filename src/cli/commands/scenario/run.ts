@@ -62,11 +62,12 @@ export default class ScenarioRun extends BatonCommand {
   async run(): Promise<ScenarioReport[]> {
     const { argv, flags } = await this.parse(ScenarioRun);
     const names = flags.all ? listScenarios() : (argv as string[]);
-    if (names.length === 0)
+    if (names.length === 0) {
       throw new CommandFailure(
         'no scenario was specified. Give a name or a file, or use --all. To see the names, run: baton scenario list',
         EXIT.usage,
       );
+    }
     const scenarios = names.map((name) => loadScenario(name));
     for (const path of [flags.html, flags.junit]) await checkWritable(path);
     if (flags.record !== undefined) await ensureWritableDirectory(flags.record);
@@ -87,8 +88,9 @@ export default class ScenarioRun extends BatonCommand {
     if (flags.html !== undefined) this.log(`HTML report: ${await writeHtmlReports(reports, flags.html)}`);
     if (flags.junit !== undefined) this.log(`JUnit report: ${await writeJunit(reports, flags.junit)}`);
     const nothingRan = reports.every(({ verdict }) => verdict === 'skipped');
-    if (!isComplete || nothingRan || reports.some(({ verdict }) => verdict === 'failed'))
+    if (!isComplete || nothingRan || reports.some(({ verdict }) => verdict === 'failed')) {
       process.exitCode = EXIT.refused;
+    }
     return reports;
   }
 
@@ -109,14 +111,16 @@ export default class ScenarioRun extends BatonCommand {
     paint: Colorizer,
     options: Pick<ScenarioRunOptions, 'signal' | 'record'>,
   ): Promise<ScenarioReport> {
-    if (!scenario.labs.includes(on))
+    if (!scenario.labs.includes(on)) {
       return skippedReport(scenario, on, scenario.why ?? `this scenario does not support --on ${on}`);
+    }
     const { openScenarioBackend: openLab } = await import('../../../simulation/labs.js');
     const lab = await openLab(on, scenario);
     if (typeof lab === 'string') return skippedReport(scenario, on, lab);
     if (!quiet) this.log(paint.bold(`${scenario.name}: ${scenario.title} (${on})`));
-    for (const { heading, lines } of conditionLists(runConditions(scenario, on)))
+    for (const { heading, lines } of conditionLists(runConditions(scenario, on))) {
       this.logLines([`${heading}:`, ...lines.map((line) => `  ${line}`)].join('\n'));
+    }
     if (quiet) return runScenario(scenario, lab, options);
     const timeline = new TimelinePrinter(scenario, verbose, paint, (line) => this.log(line));
     const report = await runScenario(scenario, lab, { onLine: (line) => timeline.print(line), ...options });

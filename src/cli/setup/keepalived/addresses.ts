@@ -43,8 +43,9 @@ export function translateAddresses(file: NodeFile, instance: KeepalivedStatement
     const hasMac = take('use_vmac') !== undefined || (dev === nic ? vmac !== undefined : hasMacEverywhere);
     const label = prefix.family === 4 && !hasMac ? take('label') : undefined;
     if (options.get('scope') === (isLinkLocal(prefix.address) ? 'link' : 'global')) take('scope');
-    for (const [name, value] of options)
+    for (const [name, value] of options) {
       file.note(entry, `the address option ${`${name} ${value}`.trim()} was not imported, because ${whyNot(name)}`);
+    }
     return {
       address: entry.keyword.includes('/') ? `${prefix.address}/${prefix.prefixLength}` : prefix.address,
       net,
@@ -77,8 +78,9 @@ export function underlyingNic(file: NodeFile, instance: KeepalivedStatement, dev
 
 function optionsOf({ words }: KeepalivedStatement): Map<string, string> {
   const options = new Map<string, string>();
-  for (let i = 0; i < words.length; i++)
+  for (let i = 0; i < words.length; i++) {
     options.set(words[i]!, OPTIONS_WITH_VALUE.has(words[i]!) ? (words[++i] ?? '') : '');
+  }
   return options;
 }
 
@@ -96,14 +98,16 @@ function networkOf(file: NodeFile, entry: KeepalivedStatement, dev: string | und
     addresses.some((own) => own.family === prefix.family && prefixContains(own, prefix.address)),
   );
   const found = dev === undefined ? (inSubnet ?? file.netOf('eth0')) : file.netOf(dev);
-  if (found === undefined)
+  if (found === undefined) {
     throw new KeepalivedError(
       dev === undefined
         ? `${entry.at}: ${entry.keyword} has no interface and is in no subnet of node ${name}; add dev INTERFACE to the line and import again`
         : `${entry.at}: interface ${dev} is not configured for node ${name}; add it to baton's configuration file and import again`,
     );
-  if (dev === undefined)
+  }
+  if (dev === undefined) {
     file.note(entry, `${entry.keyword} has no interface, so it was put on the network ${found.net}`);
+  }
   return found.net;
 }
 

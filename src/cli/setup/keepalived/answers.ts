@@ -77,8 +77,9 @@ export async function simulateImport(
     };
     const isSound = Object.values(verdicts).every(({ answer }) => answer === 'yes');
     const advice = [...Object.values(verdicts).map((it) => it.advice), isSound ? undefined : adviseProgram(group)];
-    for (const { kind, text: note } of advice.filter((it) => it !== undefined))
+    for (const { kind, text: note } of advice.filter((it) => it !== undefined)) {
       for (const { at } of group.members) notes[kind](at, note);
+    }
     return Object.entries(verdicts).map(([question, verdict]): ImportAnswer => ({
       packages: group.members.map(({ name }) => name),
       question: question as ImportAnswer['question'],
@@ -135,10 +136,12 @@ async function simulateGroups(
 
 function judgeDeadService({ members, behavior }: Group, { deadService }: PackageResults): Verdict | null {
   const { pkg, serviceChecks, hasStoppingCheck, activeOnlyChecks } = behavior;
-  if (deadService !== undefined && deadService.to !== null && deadService.to !== deadService.from)
+  if (deadService !== undefined && deadService.to !== null && deadService.to !== deadService.from) {
     return { answer: 'yes', text: `it moves from ${deadService.from} to ${deadService.to} once the checks fail` };
-  if (hasStoppingCheck)
+  }
+  if (hasStoppingCheck) {
     return { answer: 'unknown', text: 'a script stops keepalived instead of reporting the failure' };
+  }
   if (serviceChecks.length === 0) return { answer: 'no', text: 'no health check tests a service' };
   if (deadService === undefined) return null;
   const { from, to } = deadService;
@@ -151,8 +154,9 @@ function judgeDeadService({ members, behavior }: Group, { deadService }: Package
 }
 
 function explainStay({ checks = [], failback }: Package, serviceChecks: readonly number[], node: string): string {
-  if (!serviceChecks.some((nth) => checkRunsOn(checks[nth - 1]!, node)))
+  if (!serviceChecks.some((nth) => checkRunsOn(checks[nth - 1]!, node))) {
     return 'because only other nodes check the service; to change that, remove the key nodes from the check';
+  }
   const why = failback === 'automatic' ? `${node} keeps the highest priority` : 'weights move nothing under nopreempt';
   return `because ${why}; to change that, remove the check's weight`;
 }

@@ -38,8 +38,9 @@ export function translateTracked(file: NodeFile, tracked: Tracked): ImportedChec
   if (!isReversed) return withWeight(check, weight);
   // A reversed weight has the same effect as the opposite weight on the opposite check.
   const command = ['/bin/sh', '-c', '! "$@"', 'reverse', ...check.command!];
-  if (kind === 'script')
+  if (kind === 'script') {
     file.note(entry, `${entry.keyword} became a negated command, so a timeout now counts like a success of the script`);
+  }
   return withWeight({ ...check, command, fall: check.rise, rise: check.fall }, -weight);
 }
 

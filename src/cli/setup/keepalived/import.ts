@@ -41,12 +41,14 @@ export function importKeepalived(
   const translated = sources.map((source) => translateNodeFile(new NodeFile(source, context)));
   const editor = new ConfigEditor(stripCommentedConfigSamples(text));
   const needsQuorum = cluster.quorum === undefined && cluster.nodes.length <= 2;
-  if (needsQuorum)
+  if (needsQuorum) {
     editor.set(['quorum'], 'none', {
       comment: 'as with keepalived, both nodes may serve if they lose contact (split brain)',
     });
-  if (needsQuorum && editor.scalar(['onTargetLoss']) === undefined && !movesAddressesBeyondLan(cluster))
+  }
+  if (needsQuorum && editor.scalar(['onTargetLoss']) === undefined && !movesAddressesBeyondLan(cluster)) {
     keepServingWithoutTarget(editor);
+  }
   const names = new Set(cluster.packages.map(({ name }) => name));
   const allViews = translated.flatMap(({ views }) => views);
   const nodeTimeoutMs = translateTiming(
@@ -57,10 +59,11 @@ export function importKeepalived(
   const packages: ImportedPackage[] = [];
   for (const known of pairViews(allViews, context)) {
     const name = packageName(known[0]!);
-    if (names.has(name))
+    if (names.has(name)) {
       throw new KeepalivedError(
         `a package named ${name} already exists; rename or remove it, or rename the keepalived instance, and import again`,
       );
+    }
     names.add(name);
     const views = translated.length === 1 ? withAssumedViews(known[0]!, sources[0]!.path, context) : known;
     if (translated.length > 1) noteMissingNodes(views, context);
@@ -75,10 +78,11 @@ export function importKeepalived(
     context,
   );
   const { notes, mustFix } = context.notes.list();
-  if (needsQuorum)
+  if (needsQuorum) {
     notes.push(
       'the file uses quorum: none, so as with keepalived, both nodes may serve if they lose contact (split brain); add an arbiter to prevent this',
     );
+  }
   return { text: editor.text(), notes, mustFix, packages };
 }
 
@@ -90,8 +94,9 @@ function packageName({ name }: PackageView): string {
 function noteMissingNodes(views: readonly PackageView[], { cluster, notes }: ImportContext): void {
   const missing = cluster.nodes.map(({ name }) => name).filter((name) => views.every(({ node }) => node !== name));
   const { at, name } = views[0]!;
-  if (missing.length > 0)
+  if (missing.length > 0) {
     notes.add(at, `${name} does not run on ${missing.join(', ')}, because no file defines it for that node`);
+  }
 }
 
 /** The nodes' files usually differ only in the sender, and one receiver serves the whole cluster. */

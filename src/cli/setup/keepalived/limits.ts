@@ -19,9 +19,10 @@ export function createCount(path: string): Count {
   const left = { ...TOTALS_MAX };
   return (what, amount) => {
     left[what] -= amount;
-    if (left[what] < 0)
+    if (left[what] < 0) {
       throw new KeepalivedError(
         `${path}: with its includes, the configuration has more than ${TOTALS_MAX[what]} ${what}`,
       );
+    }
   };
 }

@@ -68,38 +68,42 @@ function noteElection(
   { notes }: ImportContext,
 ): void {
   const first = views[0]!;
-  if (hasTie)
+  if (hasTie) {
     notes.add(
       first.at,
       `several nodes have the same priority for ${first.name}; keepalived then prefers the highest IP address, and baton prefers the order of the package's nodes`,
     );
+  }
   // Without weights, the node with the lowest priority never has a reason to preempt.
   const contenders = hasWeights ? views : views.slice(0, -1);
   const other = contenders.find((it) => it.preempts !== first.preempts || it.preemptDelayS !== first.preemptDelayS);
-  if (other)
+  if (other) {
     notes.add(
       other.at,
       `nopreempt or preempt_delay differs between ${first.node} and ${other.node}, but baton has one setting for a package; it was taken from ${first.node}`,
     );
+  }
 }
 
 /** Resources are the same on all nodes, so where the files disagree, the preferred node's file decides. */
 function mergeResources(views: readonly PackageView[], { notes }: ImportContext): object[] {
   const first = views[0]!;
   const addresses = new Map<string, object>();
-  for (const address of views.flatMap((view) => view.addresses))
+  for (const address of views.flatMap((view) => view.addresses)) {
     if (!addresses.has(bareAddress(address))) addresses.set(bareAddress(address), address);
+  }
   const routing = new Map(first.routing.map((it) => [JSON.stringify(it), it]));
   const textsOf = (view: PackageView): Set<string> =>
     new Set([...view.addresses, ...view.routing].map((it) => Object.values(it).join(' ')));
   for (const view of views.slice(1)) {
     const [preferred, own] = [textsOf(first), textsOf(view)];
     const differences = [...preferred, ...own].filter((text) => preferred.has(text) !== own.has(text));
-    if (differences.length > 0)
+    if (differences.length > 0) {
       notes.mustFix(
         view.at,
         `the files of ${first.node} and ${view.node} differ in "${differences.join('", "')}", but a package has the same resources on every node; it has all the addresses, with the options, routes and rules of ${first.node}`,
       );
+    }
   }
   if (addresses.size + routing.size > 0) return [...addresses.values(), ...routing.values()];
   notes.add(first.at, `${first.name} has no virtual IP, so its package has a placeholder resource that does nothing`);

@@ -41,19 +41,22 @@ export function findMentionsOfOtherNode(
 export function noteDependenceOnOtherNodes(view: PackageView, { cluster, host, notes }: ImportContext): void {
   const own = cluster.nodes.find(({ name }) => name === view.node)!;
   for (const other of cluster.nodes.filter((node) => node !== own)) {
-    for (const { command = [] } of view.checks)
-      for (const { what, mention } of findMentionsOfOtherNode(host, command, own, other))
+    for (const { command = [] } of view.checks) {
+      for (const { what, mention } of findMentionsOfOtherNode(host, command, own, other)) {
         notes.mustFix(
           view.at,
           `${what} names ${mention}, so the check on ${own.name} may fail when ${other.name} does, and prevent the failover; make it test the local service, for example at 127.0.0.1`,
         );
+      }
+    }
     for (const text of view.routing.flatMap((it) => Object.values<string>(it))) {
       const source = mentionOf(other, /\bsrc (\S+)/.exec(text)?.[1] ?? '');
-      if (source !== undefined)
+      if (source !== undefined) {
         notes.mustFix(
           view.at,
           `${own.name} cannot add the route "${text}", because ${source} belongs to ${other.name}; remove src, or use a virtual IP`,
         );
+      }
     }
   }
 }

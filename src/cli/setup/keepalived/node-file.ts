@@ -77,8 +77,9 @@ export class NodeFile {
 
   noteSurplus(statement: KeepalivedStatement, wordsMax: number): void {
     const surplus = statement.words.slice(wordsMax).join(' ');
-    if (surplus !== '')
+    if (surplus !== '') {
       this.note(statement, `"${surplus}" after ${statement.keyword} was not imported, because it is not valid there`);
+    }
   }
 
   value(parent: KeepalivedStatement, keyword: string): string | undefined {

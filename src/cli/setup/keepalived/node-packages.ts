@@ -30,10 +30,11 @@ export interface PackageView extends Election {
 
 export function translateNodeFile(file: NodeFile): { views: PackageView[]; mail: ImportedMail | null } {
   const instances = namedBlocks(file, 'vrrp_instance');
-  if (instances.size === 0)
+  if (instances.size === 0) {
     throw new KeepalivedError(
       `${file.root.at}: the keepalived configuration has no vrrp_instance, so there is nothing to import`,
     );
+  }
   const alone = new Map(instances);
   const groups = [...namedBlocks(file, 'vrrp_sync_group').values()].flatMap((head) => {
     const members = takeMembers(file, head, alone);
@@ -41,10 +42,11 @@ export function translateNodeFile(file: NodeFile): { views: PackageView[]; mail:
     return members.length === 0 ? [] : [{ head, members }];
   });
   const units = [...groups, ...[...alone.values()].map((head) => ({ head, members: [head] }))];
-  if (units.length > PACKAGES_MAX)
+  if (units.length > PACKAGES_MAX) {
     throw new KeepalivedError(
       `the keepalived configuration needs ${units.length} packages, and the limit is ${PACKAGES_MAX}`,
     );
+  }
   const views = units.map(({ head, members }) => translatePackage(file, head, members));
   const mail = translateMail(file, [...groups.map(({ head }) => head), ...instances.values()]);
   warnOfIpvsScripts(file);
@@ -74,8 +76,9 @@ function takeMembers(
     [entry.keyword, ...entry.words].flatMap((name) => {
       const member = ungrouped.get(name);
       ungrouped.delete(name);
-      if (!member)
+      if (!member) {
         file.note(entry, `${name} is not a vrrp_instance, or is already in a group, so it was left out here`);
+      }
       return member ?? [];
     }),
   );
@@ -83,11 +86,12 @@ function takeMembers(
 
 function translatePackage(file: NodeFile, head: KeepalivedStatement, members: KeepalivedStatement[]): PackageView {
   const elections = members.map((it) => readElection(file, it));
-  if (new Set(elections.map((it) => JSON.stringify(it))).size > 1)
+  if (new Set(elections.map((it) => JSON.stringify(it))).size > 1) {
     file.note(
       head,
       `the members of ${head.words[0]} differ in state, priority or preemption; the package has the priority of ${members[0]!.words[0]}, and fails back only if all members do`,
     );
+  }
   const addressLists = members.map((it) => translateAddresses(file, it));
   const addresses = addressLists.flat();
   const isIpv6 = addressLists.map((list) => list[0]?.address.includes(':') === true);

@@ -23,16 +23,19 @@ export function pairViews(views: readonly PackageView[], { notes }: ImportContex
       .find((it) => it?.every(({ node }) => node !== view.node));
     const [found = byRouter ?? [], second] = byAddress;
     const conflict = second?.[0] ?? found.find(({ node }) => node === view.node);
-    if (conflict)
+    if (conflict) {
       throw new KeepalivedError(
         `${view.at}: ${view.name} and ${conflict.name} (${conflict.at}) claim the same virtual IP, or the nodes group their instances differently; correct the files and import again`,
       );
-    if (found.length === 0) packages.push(found);
-    else if (!view.routers.some((key) => found[0]!.routers.includes(key)))
+    }
+    if (found.length === 0) {
+      packages.push(found);
+    } else if (!view.routers.some((key) => found[0]!.routers.includes(key))) {
       notes.add(
         view.at,
         `${view.name} has another virtual_router_id or network than on ${found[0]!.node}, so keepalived may run it on both nodes at once; baton runs it on one`,
       );
+    }
     found.push(view);
     for (const key of [...addresses, ...view.routers]) byKey.set(key, found);
   }
@@ -52,11 +55,12 @@ export function withAssumedViews(view: PackageView, path: string, { cluster, not
     const checks = view.checks.map((check) => {
       if (check.command) {
         const command = check.command.map((word) => withAddressesOf(other, own, word));
-        if (command.join() !== check.command.join())
+        if (command.join() !== check.command.join()) {
           notes.add(
             view.at,
             `the check "${check.command.join(' ')}" names an address of ${own.name}, so each node checks its own address instead`,
           );
+        }
         return { ...check, command };
       }
       const net = own.nets.find(({ primary }) => primary === check.interface)?.net;

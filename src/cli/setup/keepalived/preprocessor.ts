@@ -60,15 +60,18 @@ class Preprocessor {
     const lines = text.split('\n');
     this.#count('lines', lines.length);
     const long = lines.findIndex((line) => line.length > LINE_LENGTH_MAX);
-    if (long >= 0)
+    if (long >= 0) {
       throw new KeepalivedError(`${path}:${long + 1}: the line is longer than ${LINE_LENGTH_MAX} characters`);
+    }
     for (let i = 0; i < lines.length; i++) {
       const place = { path, at: `${path}:${i + 1}`, includeDepth };
       const parts = [withoutComment(lines[i]!)];
       // Only the definition of a parameter continues after a backslash.
-      if (/^(?:@\S+\s+)*\$\w+=/.test(parts[0]!))
-        while (parts.at(-1)!.endsWith('\\') && i + 1 < lines.length)
+      if (/^(?:@\S+\s+)*\$\w+=/.test(parts[0]!)) {
+        while (parts.at(-1)!.endsWith('\\') && i + 1 < lines.length) {
           parts.push(parts.pop()!.slice(0, -1), withoutComment(lines[++i]!));
+        }
+      }
       this.#expand(parts.join('\n'), place, 0);
     }
   }
@@ -87,8 +90,9 @@ class Preprocessor {
   #expand(written: string, place: Place, depth: number): void {
     const [line, { at }] = [written.trim(), place];
     if (line === '') return;
-    if (depth > EXPANSIONS_MAX)
+    if (depth > EXPANSIONS_MAX) {
       throw new KeepalivedError(`${at}: the parameters form a loop, or are nested more than ${EXPANSIONS_MAX} deep`);
+    }
     if (depth > 0) this.#count('characters', line.length);
     const next = (text: string): void => this.#expand(text, place, depth + 1);
 
@@ -113,8 +117,9 @@ class Preprocessor {
     }
     const substituted = this.#substitute(line, place);
     if (substituted !== line) return substituted.split('\n').forEach(next);
-    if (line.includes('${_RANDOM'))
+    if (line.includes('${_RANDOM')) {
       throw new KeepalivedError(`${at}: a random value cannot be imported; replace \${_RANDOM} with a number`);
+    }
     const [, variant, pattern] = /^include([rmwba]?)\s+(.+)$/.exec(line) ?? [];
     if (pattern !== undefined) this.#include(pattern.replace(/^"(.*)"$/, '$1'), variant!, place);
     else this.lines.push({ text: line, at });
@@ -138,21 +143,25 @@ class Preprocessor {
 
   #include(pattern: string, variant: string, { path, at, includeDepth }: Place): void {
     const { notes, isCopy } = this.#options;
-    if (includeDepth >= INCLUDES_MAX)
+    if (includeDepth >= INCLUDES_MAX) {
       throw new KeepalivedError(
         `${at}: the include statements form a loop, or are nested more than ${INCLUDES_MAX} deep`,
       );
+    }
     const files = hasWildcards(pattern)
       ? expandIncludePattern(pattern, resolve(dirname(path)), this.#count)
       : [resolve(dirname(path), pattern)];
-    if (files.length === 0 && /[mwa]/.test(variant))
+    if (files.length === 0 && /[mwa]/.test(variant)) {
       throw new KeepalivedError(`${at}: no file matches ${pattern}, and include${variant} requires a match`);
-    if (files.length === 0) notes?.add(at, `include ${pattern} matches no file on this host`);
-    else if (isCopy && isAbsolute(pattern))
+    }
+    if (files.length === 0) {
+      notes?.add(at, `include ${pattern} matches no file on this host`);
+    } else if (isCopy && isAbsolute(pattern)) {
       notes?.add(
         at,
         `include ${pattern} was read from this host, although the file belongs to another node; if that node's files differ, copy them too and make the pattern relative`,
       );
+    }
     for (const file of files) this.readFile(file, includeDepth + 1);
   }
 }

@@ -11,8 +11,9 @@ export interface Repetition {
 export function parseRepetition(line: string, at: string, count: Count): Repetition {
   const [, kind, inside = '', rest = ''] = /^~(SEQx?|LST)\s*\(([^)]*)\)(.*)$/s.exec(line) ?? [];
   const rounds = kind === undefined ? null : kind === 'LST' ? listRounds(inside) : sequenceRounds(inside, kind, count);
-  if (rounds === null)
+  if (rounds === null) {
     throw new KeepalivedError(`${at}: expected ~SEQ(NAME, START, STEP, END) or ~LST(NAME, VALUE, ...)`);
+  }
   return { rounds, rest };
 }
 

@@ -53,8 +53,9 @@ export function translateRouting(
   const routes = file.entries(instance, 'virtual_routes').flatMap((entry) => {
     const options = parseOptions(file, entry, ROUTE);
     const route = options && textOf(file, entry, routeOptions(file, instance, entry, options, addresses));
-    if (route && findRouteDestination(route.split(' ')) === undefined) file.skip(entry, 'it has no destination');
-    else if (route) {
+    if (route && findRouteDestination(route.split(' ')) === undefined) {
+      file.skip(entry, 'it has no destination');
+    } else if (route) {
       noteRouteOrder(file, entry);
       return [{ route }];
     }
@@ -97,12 +98,13 @@ function parseOptions(file: NodeFile, entry: KeepalivedStatement, grammar: Gramm
     const word = words.shift()!;
     const name = word === 'default' && isIpv6 ? '::/0' : (grammar.synonyms.get(word) ?? word);
     if (/^(?:inet6?|add|append|prepend)$/.test(name)) continue;
-    if (name === 'no_track')
+    if (name === 'no_track') {
       file.note(entry, 'the option no_track was not imported, because baton restores a route or rule that is removed');
-    else if (grammar.flags.test(name)) options.push([name]);
-    else if (grammar.withValue.test(name) && words.length > 0)
+    } else if (grammar.flags.test(name)) {
+      options.push([name]);
+    } else if (grammar.withValue.test(name) && words.length > 0) {
       options.push([name, ...words.splice(0, /^(?:lock|inet6?)$/.test(words[0]!) ? 2 : 1)]);
-    else {
+    } else {
       file.skip(
         entry,
         `baton import cannot translate the option ${word}; use an exec resource that runs ip`,
@@ -113,8 +115,9 @@ function parseOptions(file: NodeFile, entry: KeepalivedStatement, grammar: Gramm
   }
   return options.filter(([name]) => {
     const isDropped = name === 'track_group' || (name === 'protocol' && grammar === ROUTE);
-    if (isDropped)
+    if (isDropped) {
       file.note(entry, `the option ${name} was not imported, because baton tags and tracks its routes itself`);
+    }
     return !isDropped;
   });
 }
@@ -161,8 +164,9 @@ function keepsDev(
 ): boolean {
   const own = file.netOf(dev);
   const onNetwork = file.context.cluster.nodes.flatMap(({ nets }) => nets.filter(({ net }) => net === own?.net));
-  if (own === undefined || onNetwork.every(({ primary, standby }) => primary === dev && standby.length === 0))
+  if (own === undefined || onNetwork.every(({ primary, standby }) => primary === dev && standby.length === 0)) {
     return true;
+  }
   const gateway = parseAddress(via ?? '')?.address;
   const virtual = addresses.filter(({ net }) => net === own.net).map(({ address }) => parsePrefix(address, true)!);
   const subnets = [...own.addresses, ...virtual].filter(({ address }) => !isLinkLocal(address));

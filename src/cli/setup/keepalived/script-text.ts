@@ -15,8 +15,9 @@ export function readScripts(host: ImportHost, line: string): Map<string, string>
       if (texts.size > FILES_TO_INSPECT_MAX || texts.has(named) || /^\/(?:proc|sys|dev)\//.test(named)) continue;
       const inner = host.inspect(named);
       // A file that a script merely names may be a log or a configuration file.
-      if (inner?.text && (path === '' || inner.isExecutable || named.endsWith('.sh')) && !isSystemScript(named))
+      if (inner?.text && (path === '' || inner.isExecutable || named.endsWith('.sh')) && !isSystemScript(named)) {
         texts.set(named, inner.text);
+      }
     }
   }
   return texts;

@@ -35,8 +35,9 @@ export function translateScript(
   const user = userOf(file, statement, owner);
   const command = commandOf(file, statement, line);
   const danger = user === 'root' && file.context.host.inspect(command[0]!)?.whyUnsafe;
-  if (danger)
+  if (danger) {
     file.mustFix(statement, `baton does not run this script as root, because ${danger}; correct that on every node`);
+  }
   return { command, ...(user !== 'root' && { user }) };
 }
 
@@ -52,11 +53,12 @@ function commandOf(file: NodeFile, statement: KeepalivedStatement, line: string)
     return [NEEDS_BASH.test(line) ? '/bin/bash' : '/bin/sh', '-c', line];
   }
   const found = path.startsWith('/') ? host.inspect(path) : null;
-  if (!found?.isExecutable)
+  if (!found?.isExecutable) {
     file.mustFix(
       statement,
       `${program} is ${found ? 'not executable' : 'missing'} on this host; keepalived ignores a script that it cannot find or run, but baton counts it as failed, so install it on every node or remove it from the package`,
     );
+  }
   if (!path.startsWith('/') || words.includes('')) return ['/bin/sh', '-c', line];
   // keepalived passes a script without an interpreter line to the shell.
   return found?.text?.startsWith('#!') === false ? ['/bin/sh', path, ...words] : [path, ...words];
@@ -72,17 +74,19 @@ function userOf(file: NodeFile, statement: KeepalivedStatement, owner: readonly 
     );
     return 'nobody';
   }
-  if (user !== undefined && group !== undefined && group !== user)
+  if (user !== undefined && group !== undefined && group !== user) {
     file.note(
       owner.length > 0 ? statement : global!,
       `the group ${group} was not imported, because baton runs a command with the groups of its user; make sure that ${user} is a member of ${group}`,
     );
+  }
   if (user !== undefined) {
-    if (user !== 'root' && !file.context.host.hasUser(user))
+    if (user !== 'root' && !file.context.host.hasUser(user)) {
       file.mustFix(
         statement,
         `the user ${user} does not exist on this host, so keepalived ignores the script, and baton counts it as failed; create the user on every node${statement.words[1] === user ? `, or if ${user} is an argument, put the whole command in quotes and import again` : ''}`,
       );
+    }
     return user;
   }
   if (global !== undefined || file.context.host.hasUser(DEFAULT_USER)) return DEFAULT_USER;
@@ -97,18 +101,20 @@ function userOf(file: NodeFile, statement: KeepalivedStatement, owner: readonly 
 /** The scripts of a virtual server stay with keepalived, but they often force a VRRP failover by stopping it. */
 export function warnOfIpvsScripts(file: NodeFile): void {
   const servers = file.peek(file.root, 'virtual_server');
-  for (const owner of servers.flatMap((server) => [server, ...server.block]))
+  for (const owner of servers.flatMap((server) => [server, ...server.block])) {
     for (const statement of ['notify_down', 'quorum_down'].flatMap((keyword) => file.peek(owner, keyword))) {
       const line = statement.words[0] ?? '';
       const { host } = file.context;
       const check = checkForRealServer(file, owner);
-      if (host.inspect(host.locate(splitCommandLine(line)[0] ?? '')) === null)
+      if (host.inspect(host.locate(splitCommandLine(line)[0] ?? '')) === null) {
         file.mustFix(
           statement,
           `the ${statement.keyword} script is missing on this host; if it stops keepalived to force a failover, that has no effect on baton, so ${adviceToAdd(check)}`,
         );
+      }
       warnOfDependenceOnKeepalived(file, statement, line, check);
     }
+  }
 }
 
 function adviceToAdd(check: string | null): string {
@@ -142,13 +148,14 @@ function warnOfDependenceOnKeepalived(
     for (const [i, code] of text.split('\n').entries()) {
       const mentions = mentionsOfKeepalived(code);
       const where = path === '' ? 'this command' : `${path}:${i + 1}`;
-      if (mentions.some((it) => STOPS_A_PROGRAM.test(it)))
+      if (mentions.some((it) => STOPS_A_PROGRAM.test(it))) {
         file.mustFix(
           statement,
           `${where} stops keepalived to force a failover, which has no effect on baton; ${adviceOnStopping(statement, check ?? checkForScript(text))}`,
         );
-      else if (mentions.length > 0)
+      } else if (mentions.length > 0) {
         file.mustFix(statement, `${where} refers to the keepalived process, which no longer manages the virtual IPs`);
+      }
     }
   }
 }

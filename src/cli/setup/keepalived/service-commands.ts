@@ -137,8 +137,9 @@ function followCommand(reading: Reading, all: readonly string[], depth: number):
   if (MANAGERS.test(program)) return ofEach(operands.length > at + 1 ? operands.slice(at + 1) : [program], 'other');
   if (INIT_WRAPPERS.test(program)) return ofEach(operands.slice(0, 1), 'unit');
   if (path.includes('/init.d/')) return ofEach([program], 'unit');
-  if (program === 'killall' || program === 'pkill')
+  if (program === 'killall' || program === 'pkill') {
     return args.some((word) => KEEPS_PROCESS.test(word)) ? [] : ofEach(operands, 'process', 'stop');
+  }
   if (NO_SERVICES.test(program)) return [];
   const lines = reading.functions.get(path) ?? (path === '' ? undefined : reading.scripts.get(path)?.split('\n'));
   const inner = lines === undefined || depth >= DEPTH_MAX ? [] : follow(reading, lines, args, depth + 1);

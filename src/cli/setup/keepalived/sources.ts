@@ -49,18 +49,20 @@ export function readSources(request: ImportRequest, context: ImportContext): Nod
       `${at}: the condition @${id} names no node of the cluster; say which node keepalived knows by each name, for example: --config-id ${sources[0]!.node.name}=${id}`,
     );
   }
-  for (const [id, at] of unknown)
+  for (const [id, at] of unknown) {
     notes.add(at, `the condition @${id} names no node of the cluster; if it means one, use --config-id NODE=${id}`);
+  }
   if (sources.length > 1) return sources;
   // A file with conditions is written to be shared, so it also describes the other nodes.
   const { node: own, path } = sources[0]!;
   const named = cluster.nodes.filter((node) => node !== own && conditions.has(idOf(node)));
   const others = named.length > 0 || unknown.length > 0 ? named : cluster.nodes.filter((node) => node !== own);
-  if (others.length > 0)
+  if (others.length > 0) {
     notes.add(
       path,
       `the file has conditions, so it was also read as the file of ${others.map(({ name }) => name).join(', ')}`,
     );
+  }
   return [...sources, ...others.map((node) => read(path, node, false))];
 }
 
@@ -73,10 +75,11 @@ function nodeNamed(name: string, { cluster }: ImportContext): ClusterNode {
 
 function assignNodes({ files, self }: ImportRequest, texts: Map<string, string>, context: ImportContext): GivenFile[] {
   const { cluster, notes } = context;
-  if (files.length > cluster.nodes.length)
+  if (files.length > cluster.nodes.length) {
     throw new KeepalivedError(
       `${files.length} files were given, but the cluster has only ${cluster.nodes.map(({ name }) => name).join(', ')}; give one file for each node, and add missing nodes with baton join first`,
     );
+  }
   const given = files.map((text): GivenFile => {
     const [, name, path] = existsSync(text) ? [] : (/^([^=/]+)=(.+)$/.exec(text) ?? []);
     return path === undefined ? { path: text, node: undefined } : { path, node: nodeNamed(name!, context) };
@@ -97,8 +100,9 @@ function assignNodes({ files, self }: ImportRequest, texts: Map<string, string>,
     const suggested = names.flatMap((name) => free().filter((node) => node.name === name));
     assign(file, suggested[0], 'judging by its source address, path or router_id');
   }
-  for (const file of unnamed)
+  for (const file of unnamed) {
     assign(file, free().find(({ name }) => name === self) ?? free()[0], 'judging by the order of the arguments');
+  }
   return given;
 }
 

@@ -12,8 +12,9 @@ export function parseKeepalivedFile(path: string, options: PreprocessorOptions =
   const top: KeepalivedStatement[] = [];
   const open: KeepalivedStatement[] = [];
   for (const { text, at } of preprocess(path, count, options)) {
-    if (/\{\{|\{%|<%/.test(text.replace(/"(?:\\.|[^"\\])*"/g, '')))
+    if (/\{\{|\{%|<%/.test(text.replace(/"(?:\\.|[^"\\])*"/g, ''))) {
       throw new KeepalivedError(`${at}: this is a template; import the file that is generated from it`);
+    }
     let statement: KeepalivedStatement | null = null;
     for (const [token, inDoubleQuotes, inSingleQuotes] of text.matchAll(TOKEN)) {
       const block = open.at(-1)?.block ?? top;
@@ -25,11 +26,15 @@ export function parseKeepalivedFile(path: string, options: PreprocessorOptions =
         const owner = token === '{' ? block.at(-1) : open.pop();
         if (owner === undefined) throw new KeepalivedError(`${at}: unexpected ${token}`);
         if (token === '{') open.push(owner);
-        if (open.length > NESTING_MAX)
+        if (open.length > NESTING_MAX) {
           throw new KeepalivedError(`${at}: the blocks are nested more than ${NESTING_MAX} deep`);
+        }
         statement = null;
-      } else if (statement !== null) statement.words.push(word);
-      else block.push((statement = { keyword: word, words: [], block: [], at }));
+      } else if (statement !== null) {
+        statement.words.push(word);
+      } else {
+        block.push((statement = { keyword: word, words: [], block: [], at }));
+      }
     }
   }
   const [unclosed] = open;

@@ -54,17 +54,19 @@ export function translateTiming(
       longest.at,
       `${describe(longest)}, which became timing.nodeTimeout; without that key, baton fails over after ${formatConfigDuration(givenMs)}, but also when a node only pauses for that long, as during a snapshot`,
     );
-  } else if (longest.ms > oursMs)
+  } else if (longest.ms > oursMs) {
     notes.add(
       longest.at,
       `${describe(longest)}, but baton does so after ${ours}, because the import does not change the timing of an existing cluster; to tolerate pauses as long as keepalived does, set timing: { nodeTimeout: ${formatConfigDuration(longest.ms)} }`,
     );
+  }
   // Times that differ only by the nodes' priorities need no remark.
-  for (const time of times.filter(({ ms }) => ms < (isTranslated ? 0.75 * oursMs : oursMs)))
+  for (const time of times.filter(({ ms }) => ms < (isTranslated ? 0.75 * oursMs : oursMs))) {
     notes.add(
       time.at,
       `${describe(time)}, but baton does so after ${ours}, because a cluster has one timing; for a faster failover, use timing: fast or lower the values under timing`,
     );
+  }
   return isTranslated ? oursMs : null;
 }
 

@@ -55,13 +55,14 @@ function findDefinition(
   const keywords = DEFINING_KEYWORDS[kind];
   const found = keywords.flatMap((it) => file.peek(file.root, it)).find(({ words }) => words[0] === entry.keyword);
   const { block } = file.root;
-  if (found === undefined) file.skip(entry, `no ${keywords[0]} has that name, so keepalived ignores it too`);
-  else if (block.indexOf(found) > block.indexOf(part))
+  if (found === undefined) {
+    file.skip(entry, `no ${keywords[0]} has that name, so keepalived ignores it too`);
+  } else if (block.indexOf(found) > block.indexOf(part)) {
     file.skip(
       entry,
       `keepalived ignores a ${found.keyword} that is defined after the block that tracks it; to use it, move it up and import again`,
     );
-  else {
+  } else {
     file.count(
       'characters in references to scripts, files and processes',
       found.block.map(statementText).join().length,

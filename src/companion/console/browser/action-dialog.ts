@@ -46,8 +46,9 @@ function show(step: string, text: string, tone: string, confirmable?: string): v
 function scheduleDryRun(ms: number): void {
   const requestNumber = ++requestCounter;
   clearTimeout(typing);
-  if (inputById('by').value.trim() === '')
+  if (inputById('by').value.trim() === '') {
     return show('Dry run', 'Enter your name first. The event log records who made each change.', 'quiet');
+  }
   show('Dry run', 'Checking …', 'quiet');
   const request = { ...subject, ...Object.fromEntries(FIELDS.map((id) => [id, inputById(id).value])) };
   const run = async (): Promise<void> => {
@@ -55,8 +56,9 @@ function scheduleDryRun(ms: number): void {
       ok: false,
       text: requestErrorText(error),
     }));
-    if (requestNumber === requestCounter)
+    if (requestNumber === requestCounter) {
       show('Dry run', outcome.text, outcome.ok ? 'quiet' : 'bad', outcome.confirmation);
+    }
   };
   typing = setTimeout(() => void run(), ms);
 }
@@ -78,8 +80,9 @@ async function confirm(): Promise<void> {
     if (requestNumber === requestCounter) show(ok ? 'Done' : 'Failed', text, ok ? 'good' : 'bad');
   } catch (error) {
     const isRefused = error instanceof ServerError && error.status < 500;
-    if (requestNumber === requestCounter)
+    if (requestNumber === requestCounter) {
       show(isRefused ? 'Refused' : 'Result unknown', requestErrorText(error), 'bad');
+    }
   }
 }
 

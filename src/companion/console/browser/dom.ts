@@ -24,8 +24,9 @@ export function patchHtml(target: Element, html: string): void {
 export function refreshDisplayedTimestamps(root: ParentNode): void {
   const write = (element: Element, text: string): void =>
     void (element.textContent !== text && (element.textContent = text));
-  for (const element of root.querySelectorAll<HTMLElement>('[data-since]'))
+  for (const element of root.querySelectorAll<HTMLElement>('[data-since]')) {
     write(element, formatTimeSpan(Math.max(1000, serverTime.now - Number(element.dataset['since']))));
+  }
   for (const element of root.querySelectorAll<HTMLElement>('[data-at]:empty')) {
     const moment = new Date(serverTime.wallMs - serverTime.now + Number(element.dataset['at']));
     const fraction = 'exact' in element.dataset ? `.${String(moment.getMilliseconds()).padStart(3, '0')}` : '';

@@ -91,11 +91,12 @@ document.addEventListener('keydown', (event) => {
   act();
 });
 
-for (const [id, act] of Object.entries(FORMS))
+for (const [id, act] of Object.entries(FORMS)) {
   elementById(id).addEventListener('submit', (event) => {
     event.preventDefault();
     act();
   });
+}
 
 const theme = localStorage.getItem('theme');
 if (theme !== null) document.documentElement.dataset['theme'] = theme;

@@ -38,11 +38,14 @@ process.title = 'baton-http';
 for (const signal of ['SIGINT', 'SIGHUP', 'SIGUSR1']) process.on(signal, () => undefined);
 channel.once('close', () => process.exit());
 receiveMessages<CompanionMessage>(channel, Infinity, (message) => {
-  if (message.type === 'listen')
+  if (message.type === 'listen') {
     listen(message.settings).then(
       () => sendMessage(channel, { type: 'listening' }),
       (error: Error) => sendMessage(channel, { type: 'failed', reason: error.message }),
     );
-  else if (message.type === 'renew') renewCertificate(message.tls);
-  else relay?.respond(message);
+  } else if (message.type === 'renew') {
+    renewCertificate(message.tls);
+  } else {
+    relay?.respond(message);
+  }
 });

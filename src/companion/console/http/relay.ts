@@ -90,8 +90,9 @@ export class RequestRelay {
 
   #receive(request: IncomingMessage, response: ServerResponse): void {
     const connection = this.#connections.get(endpointsOf(request.socket));
-    if (connection === undefined || connection.requests.size >= HTTP_LIMITS.pipelinedRequests)
+    if (connection === undefined || connection.requests.size >= HTTP_LIMITS.pipelinedRequests) {
       return void request.socket.destroy();
+    }
     const open: OpenRequest = { id: this.#nextId++, connection, response, isAdmitted: false };
     connection.requests.add(open);
     response.once('close', () => this.#forget(open));
@@ -118,9 +119,11 @@ export class RequestRelay {
     this.#idle.remove(open.connection.socket);
     const request = open.response.req;
     const send = (text: string | null): void => sendMessage(this.#channel, { type: 'body', id: open.id, text });
-    if (Number(request.headers['content-length']) <= HTTP_LIMITS.bodyBytes)
+    if (Number(request.headers['content-length']) <= HTTP_LIMITS.bodyBytes) {
       readText(request).then(send, () => open.connection.socket.destroy());
-    else send(null);
+    } else {
+      send(null);
+    }
   }
 
   #end(open: OpenRequest, body: string | Buffer): void {

@@ -49,13 +49,14 @@ function healthyBanner(snapshot: ConsoleSnapshot, services: readonly ServiceStat
     const summary = `Waiting for details from ${awaited.join(', ')}.`;
     return { tone: 'quiet', text: 'Contacting the other nodes', summary, problems: [] };
   }
-  if (snapshot.matrices.some(({ quality }) => (quality?.faults.length ?? 0) > 0))
+  if (snapshot.matrices.some(({ quality }) => (quality?.faults.length ?? 0) > 0)) {
     return {
       tone: 'quiet',
       text: 'Possible fault',
       summary: 'baton raises an alarm if it is confirmed.',
       problems: [],
     };
+  }
   const congestion = isLinkMonitor(snapshot.cluster) ? describeCongestion(status) : null;
   if (congestion !== null) return { tone: 'quiet', text: 'Congestion', summary: congestion, problems: [] };
   const stopped = [...services.filter(({ state }) => state === 'stopped').map(({ name }) => name), ...status.halted];

@@ -61,8 +61,9 @@ export function summarizeEvent(line: NodeLogEntry): EventSummary {
     case 'lease':
       return summary(to === 'valid' ? 'good' : 'warn', plain, to === 'valid');
     case 'package':
-      if (to === UNKNOWN_STATE)
+      if (to === UNKNOWN_STATE) {
         return summary('bad', `Package ${name} was running on ${node}, which is no longer online`);
+      }
       return summary(
         to === 'running' ? 'good' : /failed|unclean/.test(to) ? 'bad' : 'quiet',
         plain,

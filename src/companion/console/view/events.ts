@@ -27,8 +27,9 @@ export function eventsView(all: readonly HistoryEvent[], { spanMs, isAll, find }
     if (words.length === 0) return isAll || !isMinor;
     return words.every((term) => `${text} ${historyEvent.event} ${historyEvent.cause}`.toLowerCase().includes(term));
   });
-  if (shown.length === 0)
+  if (shown.length === 0) {
     return markup`<p class="muted">${words.length === 0 ? 'There are no events in this time range.' : 'No event in this time range matches the search.'}</p>`;
+  }
   const more = shown.length - LINES_MAX;
   return markup`${list(shown.slice(0, LINES_MAX))}${more > 0 ? markup`<p class="muted">Older events are not shown (${more} more). Scroll back or search to see them.</p>` : null}`;
 }
@@ -43,8 +44,9 @@ function list(events: readonly HistoryEvent[]): Markup {
 export function eventDetailView(all: readonly HistoryEvent[], id: number): Markup {
   const place = all.findIndex((one) => one.id === id);
   const historyEvent = all[place];
-  if (historyEvent === undefined)
+  if (historyEvent === undefined) {
     return markup`<p>The web console no longer has this event. To look for it in the event log, run <code>baton events</code>.</p>`;
+  }
   const { tone, text } = summarizeEvent(historyEvent);
   const words = explainCause(historyEvent.cause);
   const evidence = Object.entries(historyEvent.evidence ?? {}).map(([name, value]) =>

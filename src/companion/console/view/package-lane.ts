@@ -40,8 +40,9 @@ function nodeEventReader(name: string, toneOf: NodeColor): LaneReader {
   let owner: string | null = null;
   let lastState: LaneState | undefined;
   return ({ event, package: about, node, peer, to = '' }) => {
-    if (event === 'peer-health' && peer === owner)
+    if (event === 'peer-health' && peer === owner) {
       return to === 'lost' ? { tone: 'bad', text: UNKNOWN_STATE, detail: `${peer} is offline` } : lastState;
+    }
     if (about !== name || (to === 'halted' && owner !== null && owner !== node)) return undefined;
     owner = to === 'halted' ? null : node;
     const isBad = to === 'failed' || to === 'unclean' || to === UNKNOWN_STATE;

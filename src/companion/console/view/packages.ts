@@ -144,10 +144,11 @@ function providerTexts(snapshot: ConsoleSnapshot, { name, node, provider }: Pack
 }
 
 function programChips({ programs = [], node }: PackageStatus, known: readonly ProgramStatus[] | undefined): Markup[] {
-  if (known === undefined)
+  if (known === undefined) {
     return programs.map(({ name }) =>
       statusChip({ tone: 'quiet', text: `${name}: unknown` }, `${node} has not reported the state of this program`),
     );
+  }
   return known.map(({ name, state, restarts }) =>
     statusChip({
       tone: PROGRAM_TONES[state],

@@ -50,8 +50,9 @@ export async function pathsView(
   const [from = '', to = ''] = request.path.split(' ');
   const unmeasured = to === '' ? paths[0] : { from, to, present: undefined, points: [] };
   const shown = paths.find((path) => pathKey(path) === request.path) ?? unmeasured;
-  if (shown === undefined)
+  if (shown === undefined) {
     return { html: markup`<p class="muted">No path has been measured yet.</p>`.source, refreshMs };
+  }
   const detail = await control.linkHistory({ from: shown.from, to: shown.to, spanMs, stepMs });
   const large = pathChart(detail.paths[0]?.points ?? [], rangeOf(detail, stepMs), request.widthPx);
   const small = smallCharts(paths, shown, rangeOf(history, stepOf(spanMs, SMALL_CHART_POINTS)), request);

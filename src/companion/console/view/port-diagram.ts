@@ -56,7 +56,7 @@ export function portDiagram(snapshot: ConsoleSnapshot): Markup {
 function switchesOf(snapshot: ConsoleSnapshot, { bridges }: NetworkSegment): DrawnSwitch[] {
   const { cluster, attachments } = snapshot;
   const switches = new Map<string, DrawnSwitch>();
-  for (const bridge of bridges)
+  for (const bridge of bridges) {
     for (const nic of bridge.nics.map((name) => name.replace('.', '/'))) {
       const [node = '', owner = ''] = nic.split('/');
       for (const { switch: name, port, card } of cablesOfNic(snapshot, node, owner)) {
@@ -65,8 +65,10 @@ function switchesOf(snapshot: ConsoleSnapshot, { bridges }: NetworkSegment): Dra
         switches.get(name)!.ports.push({ nic, device: card, name: port });
       }
     }
-  for (const { ports } of switches.values())
+  }
+  for (const { ports } of switches.values()) {
     ports.sort((a, b) => compareNames(a.name ?? '', b.name ?? '') || compareNames(a.nic, b.nic));
+  }
   return [...switches.values()].sort((a, b) => compareNames(a.name, b.name));
 }
 
@@ -84,9 +86,11 @@ function markTrunks(switches: DrawnSwitch[], marks: readonly FaultMark[]): Drawn
       .map((names) => switches.filter(({ name }) => names.includes(name)))
       .sort((a, b) => a.length - b.length);
     if (fewer.length === 0) continue;
-    if (fewer.length === 1 && more.length > 1) fewer[0]!.uplink ??= mark;
-    else if (ordered !== undefined) for (const drawn of fewer) drawn.uplink ??= { ...mark, isPossible: true };
-    else {
+    if (fewer.length === 1 && more.length > 1) {
+      fewer[0]!.uplink ??= mark;
+    } else if (ordered !== undefined) {
+      for (const drawn of fewer) drawn.uplink ??= { ...mark, isPossible: true };
+    } else {
       const [first, second] = switches.indexOf(fewer[0]!) < switches.indexOf(more[0]!) ? [fewer, more] : [more, fewer];
       first.at(-1)!.onward = mark;
       ordered = [...new Set([...first, ...second, ...switches])];

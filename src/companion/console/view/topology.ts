@@ -46,8 +46,9 @@ function nodeDiagram(snapshot: ConsoleSnapshot): Markup {
     netClasses: (net) => netClasses(snapshot.cluster, net),
     nicState: (node, { name, role }) => {
       const { tone, short } = nicDisplayState(nicHealthAndReason(status, node, name));
-      if (isActiveNic(snapshot, node, name) && tone !== 'bad')
+      if (isActiveNic(snapshot, node, name) && tone !== 'bad') {
         return { tone, text: `● ${tone === 'good' ? 'active' : short}` };
+      }
       return { tone, text: tone === 'good' ? (role ?? short) : short };
     },
   };
@@ -101,14 +102,17 @@ function partMarks(snapshot: ConsoleSnapshot, layout: ScenarioLayout): Map<strin
       // The console draws a `noted` cable as a thick line.
       const ports = bondPortsOf(snapshot, node, nic);
       const used = ports.length > 0 ? ports.filter((it) => it.state !== 'backup').map((it) => it.nic) : [nic];
-      if (isActiveNic(snapshot, node, nic))
+      if (isActiveNic(snapshot, node, nic)) {
         for (const card of used) mark({ kind: 'cable', node, nic: card }, 'carries the traffic', [], 'noted');
+      }
     }
   }
   // The worst fault of a part is marked last. The diagram draws the state `repaired` in amber.
-  for (const fault of faultMarks(snapshot).toReversed())
-    for (const part of partsAt(fault, layout))
+  for (const fault of faultMarks(snapshot).toReversed()) {
+    for (const part of partsAt(fault, layout)) {
       mark(part, fault.text, [fault.label], fault.state === 'dead' ? 'broken' : 'repaired');
+    }
+  }
   for (const port of layout.nodes.flatMap(({ name, nics }) =>
     nics.flatMap((nic) => bondPortsOf(snapshot, name, nic.name)),
   )) {
@@ -116,10 +120,12 @@ function partMarks(snapshot: ConsoleSnapshot, layout: ScenarioLayout): Map<strin
     if (fault) mark({ kind: 'cable', node: port.node, nic: port.nic }, fault.text);
   }
   const arbiter = status.membership?.arbiter;
-  if (arbiter?.reachable === false)
+  if (arbiter?.reachable === false) {
     mark({ kind: 'arbiter' }, arbiter.trouble ?? 'the arbiter is unreachable', ['unreachable']);
-  if (status.paths.some(({ kind, state }) => kind === 'serial' && state === 'down'))
+  }
+  if (status.paths.some(({ kind, state }) => kind === 'serial' && state === 'down')) {
     mark({ kind: 'serial' }, 'no heartbeats');
+  }
   return marks;
 }
 

@@ -28,13 +28,14 @@ export async function openPostRequest(
     const direct = { ...options, agent: false, lookup };
     return isSecure ? https(url, { ...direct, ca: trustedAuthorities() }) : http(url, direct);
   }
-  if (!isSecure)
+  if (!isSecure) {
     return http(url, {
       ...options,
       ...connectionTo(proxy),
       path: `${url.origin}${url.pathname}${url.search}`,
       headers: { Host: url.host, ...headers, ...loginAt(proxy) },
     });
+  }
   const socket = await openTunnel(proxy, `${url.hostname}:${url.port || 443}`, signal);
   const host = urlHostWithoutBrackets(url);
   const tls = { socket, host, ca: trustedAuthorities(), ...(isIP(host) === 0 && { servername: host }) };

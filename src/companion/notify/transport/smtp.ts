@@ -117,8 +117,9 @@ function classify(error: SmtpError, isTransmitted: boolean, { user, pass }: { us
   // A server may quote the AUTH command, which contains the password in Base64.
   const encoded = pass === '' ? [] : [`\0${user}\0${pass}`, pass].map((it) => Buffer.from(it).toString('base64'));
   const text = encoded.reduce((rest, it) => rest.replaceAll(it, REDACTED_PLACEHOLDER), error.message);
-  if (responseCode === 0 && isTransmitted)
+  if (responseCode === 0 && isTransmitted) {
     return new UnconfirmedDeliveryError(`the server received the mail but did not confirm it: ${text}`);
+  }
   if (responseCode < 500) return Object.assign(new Error(text), { code: error.originalCode });
   // The reply 530 asks for a login or for TLS, and says nothing about this message.
   const isAboutMessage = (code === 'EENVELOPE' || code === 'EMESSAGE') && responseCode !== 530;

@@ -21,12 +21,15 @@ export async function send(to: SnmpDestination, message: NotificationMessage, si
   const oid = `${BATON_OID}.0.${NOTIFICATIONS[message.state]}`;
   await new Promise<void>((resolve, reject) => {
     const done = (error: Error | null): void => {
-      if (error?.name === 'RequestTimedOutError')
+      if (error?.name === 'RequestTimedOutError') {
         reject(
           new Error('the SNMP manager did not acknowledge the inform; check the host, the port and the community'),
         );
-      else if (error) reject(error);
-      else resolve();
+      } else if (error) {
+        reject(error);
+      } else {
+        resolve();
+      }
     };
     session.on('error', reject);
     if (to.inform) session.inform(oid, toVarbinds(message), done);

@@ -88,8 +88,9 @@ export function hearsOtherNic(context: HealthContextWithoutActions, { reception 
 
 export function judgeActiveAndBackupPorts(context: HealthContext, net: NetState, nic: BondedNic): void {
   const settleMs = 2 * portWindowMs(context);
-  for (const port of portsInRole(nic.bond, 'active'))
+  for (const port of portsInRole(nic.bond, 'active')) {
     applyPortFinding(context, nic, port, judgeActivePort(context, net, nic), settleMs);
+  }
   for (const port of portsInRole(nic.bond, 'backup')) {
     if (context.now - port.roleSince < portWindowMs(context)) continue;
     // A port that hears only peers falls silent with them too.

@@ -33,7 +33,9 @@ export function updateBond(context: HealthContext, nic: NicState): void {
   const wasLacp = nic.bond?.observed.mode === 'lacp';
   if (observed === undefined || settingOf(env, nic) === 'ignore') {
     delete nic.bond;
-  } else if (!isDeepEqual(nic.bond?.observed, observed)) nic.bond = { observed, ports: [], pollsPass: {} };
+  } else if (!isDeepEqual(nic.bond?.observed, observed)) {
+    nic.bond = { observed, ports: [], pollsPass: {} };
+  }
   if (isBonded(nic)) nic.bond.ports = ports.map((port) => updatePort(context, nic, port));
   if (wasLacp && nic.bond?.observed.mode !== 'lacp') reportImpairment(context, state.nets[nic.net]!);
 

@@ -108,8 +108,9 @@ function findPath(context: HealthContextWithoutActions, nic: BondedNic): Pick<Ec
       state.nets[nic.net]!.targetMacs?.[address] ?? observed.neighbours.find((it) => it.address === address)?.mac;
     const source =
       ipFamily(address) === 4 ? ownSenderAddress(env, observed.addresses, address) : linkLocalOf(env.cluster, observed);
-    if (mac !== undefined && source !== undefined)
+    if (mac !== undefined && source !== undefined) {
       return { from: { mac: observed.mac, address: source }, to: { mac, address } };
+    }
   }
   return null;
 }
@@ -118,8 +119,9 @@ function findPath(context: HealthContextWithoutActions, nic: BondedNic): Pick<Ec
 export function recordPingReply(context: HealthContextWithoutActions, bond: BondState, bytes: Uint8Array): boolean {
   const open = bond.pings?.open;
   const echo = open && decodeEchoFrame(bytes);
-  if (!open || echo?.type !== 'reply' || echo.sequence !== open.sequence || echo.from.address !== open.target)
+  if (!open || echo?.type !== 'reply' || echo.sequence !== open.sequence || echo.from.address !== open.target) {
     return false;
+  }
   recordResult(context, bond, true);
   ((bond.reachedThrough ??= {})[open.target] ??= {})[open.port] = true;
   return true;

@@ -80,11 +80,12 @@ export function sendMemberPolls(
     hmac: env.hmac,
     key: keyForMulticast(state),
   };
-  for (const port of members)
+  for (const port of members) {
     for (const destination of MEMBER_POLL_GROUPS) {
       const bytes = encodeMemberPoll({ ...poll, member: numberOf(port) }, { ...envelope, destination });
       out.push({ kind: 'send-port-frame', nic: nic.nic, port: port.name, bytes });
     }
+  }
 }
 
 export function recordMemberPoll(
@@ -122,8 +123,9 @@ export function recordMemberPoll(
   (flows[poll.member] ??= {})[readMac(bytes, 0)] = { heardIn: polls.round, port: port.name };
   recordReception(nic.bond, port);
   const report = poll.heard.find((it) => it.node === env.self.name && it.nic === nic.nic);
-  for (const [number, { name }] of nic.bond.ports.entries())
+  for (const [number, { name }] of nic.bond.ports.entries()) {
     if (report?.members.includes(number)) polls.reportedIn[name] = polls.round;
+  }
 }
 
 export function recordReception(bond: BondState, port: PortState): void {

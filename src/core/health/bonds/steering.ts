@@ -84,8 +84,9 @@ function planAttempt(context: HealthContextWithoutActions, nic: BondedNic, isFai
     const grounds = findGrounds(context, nic, port, isFailing);
     if (grounds === null || !isFitForOtherNets(context, nic, port)) continue;
     const isNewEvidence = grounds === 'answers-elsewhere' && failedAttempt?.grounds === 'split';
-    if (!isNewEvidence && nicsOnSameBond(context, nic).some((it) => isHeld(it.bond?.failedAttempt?.hold, now)))
+    if (!isNewEvidence && nicsOnSameBond(context, nic).some((it) => isHeld(it.bond?.failedAttempt?.hold, now))) {
       continue;
+    }
     return { from: active.name, to: port.name, startedAt: now, grounds };
   }
   return null;
@@ -99,8 +100,9 @@ function findGrounds(
 ): SteeringGrounds | null {
   const onsets = findDisagreements(context, nic, port);
   if (onsets.length === 0) return null;
-  if (leadsToWorkingTarget(context, nic, port) || (isFailing && hearsOtherNic(context, port)))
+  if (leadsToWorkingTarget(context, nic, port) || (isFailing && hearsOtherNic(context, port))) {
     return 'answers-elsewhere';
+  }
   // Nothing sends polls beyond a split, so only another attempt can show that the backup's side has been repaired.
   const { failedAttempt } = nic.bond;
   if (failedAttempt?.grounds === 'split' && failedAttempt.to === port.name) return 'split';
@@ -156,13 +158,14 @@ function reviewAttempt(context: HealthContext, nic: BondedNic, attempt: Steering
   endAttempt(context, nic);
   bond.failedAttempt = { ...attempt, hold: nextHold(bond.failedAttempt?.hold, now, RETRY_FIRST_MS, RETRY_LONGEST_MS) };
   // A change that has not been observed may still happen. A third port that someone else has chosen stays active.
-  if (from?.role === 'active' || (hasChanged && from?.role === 'backup'))
+  if (from?.role === 'active' || (hasChanged && from?.role === 'backup')) {
     activatePort(
       context,
       nic,
       { from: attempt.to, to: attempt.from },
       hasChanged ? 'port-trial-failed' : 'port-unchanged',
     );
+  }
 }
 
 /** What the other networks have missed on one port is no evidence against the next. */

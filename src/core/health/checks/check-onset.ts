@@ -20,10 +20,13 @@ export function buildCheckOnsets({ env, state, now }: HealthContextWithoutAction
   const from = now - env.cluster.timing.nodeTimeoutMs;
   if ((state.checks.changedAt ?? NEVER) < from) return [];
   const onsets: CheckOnset[] = [];
-  for (const [i, { name }] of packagesWithChecks(env.cluster).entries())
-    for (const [check, { passes, change }] of (state.checks.own[name] ?? []).entries())
-      if (change !== undefined && change.at >= from)
+  for (const [i, { name }] of packagesWithChecks(env.cluster).entries()) {
+    for (const [check, { passes, change }] of (state.checks.own[name] ?? []).entries()) {
+      if (change !== undefined && change.at >= from) {
         onsets.push({ package: i, check, passes: passes === true, agoMs: now - change.onsetAt });
+      }
+    }
+  }
   return encodeCheckOnsets(onsets);
 }
 

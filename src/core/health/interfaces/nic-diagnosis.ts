@@ -68,8 +68,9 @@ export function diagnoseNic(evidence: NicEvidence, reachability: NicReachability
  * neither sends nor receives) or `deaf` (it only sends).
  */
 function diagnoseNotReceiving(evidence: NicEvidence, reachability: NicReachability): NicFinding {
-  if (!evidence.wholeWindow || (reachability.heardBy.length === 0 && reachability.undecided.length > 0))
+  if (!evidence.wholeWindow || (reachability.heardBy.length === 0 && reachability.undecided.length > 0)) {
     return 'undecided';
+  }
   const othersReceive = missesWhatOthersReceive(evidence);
   if (reachability.heardBy.length > 0 && othersReceive) return 'deaf';
   if (reachability.heardBy.length === 0 && othersReceive && evidence.proven) return 'silent';

@@ -41,8 +41,9 @@ export function evaluateLinkChange(context: HealthContext, nic: NicState): boole
   if (link === 'unseen') return false;
   if (link !== 'up') return setNicVerdict(context, net, nic, 'down', LINK_REASONS[link], LINK_REASONS[link], { link });
   // The first observation of a NIC is not a recovery, so it needs no up delay.
-  if (nic.waitingSince === NEVER && nic.verdict.health === 'suspect')
+  if (nic.waitingSince === NEVER && nic.verdict.health === 'suspect') {
     return setNicVerdict(context, net, nic, 'up', 'unproven', 'observed', { link });
+  }
   return startWaiting(context, net, nic, 'carrier-returned', { link });
 }
 
@@ -94,8 +95,9 @@ export function evaluateNicHealthOnNet(context: HealthContext, net: NetState): N
       continue;
     }
     // Silence alone never clears a verdict: the hosts that proved a failure may have failed too.
-    if (nic.verdict.health === 'down' && isInconclusive(finding, reachability) && !hasSignOfRepair(context, net, nic))
+    if (nic.verdict.health === 'down' && isInconclusive(finding, reachability) && !hasSignOfRepair(context, net, nic)) {
       continue;
+    }
     const result = applyFinding(context, nic, finding, { ...reachability, target: evidence.target, windowMs });
     isUnsettled ||= result !== 'settled';
     hasVerdictChanged ||= result === 'changed';
@@ -176,8 +178,9 @@ function applyFinding(
     case 'deaf':
     case 'mute':
     case 'unreachable':
-      if (shouldMarkDown(context, net, nic, finding))
+      if (shouldMarkDown(context, net, nic, finding)) {
         return setNicVerdict(context, net, nic, 'down', finding, finding, evidence) ? 'changed' : 'settled';
+      }
       if (markWorking(context, net, nic, finding, evidence)) return 'changed';
       return isAwaitingRxCounterUpdate(nic, env.cluster.timing.pollMs, now) ? 'open' : 'settled';
     case 'split':

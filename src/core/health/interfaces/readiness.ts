@@ -78,14 +78,16 @@ function mismatchesWithPrimary(env: Host, file: NodeNet, standby: NicObservation
 function differences(primary: NicObservation, standby: NicObservation): StandbyFault[] {
   const why: StandbyFault[] = [];
   if (standby.mtu !== primary.mtu) why.push({ code: 'mtu', found: standby.mtu, expected: primary.mtu });
-  if (standby.linkType !== primary.linkType)
+  if (standby.linkType !== primary.linkType) {
     why.push({ code: 'link-type', found: standby.linkType, expected: primary.linkType });
-  if (standby.master !== primary.master)
+  }
+  if (standby.master !== primary.master) {
     why.push(
       standby.master === undefined
         ? { code: 'not-member', master: primary.master! }
         : { code: 'member', master: standby.master },
     );
+  }
   return why;
 }
 

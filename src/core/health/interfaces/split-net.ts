@@ -33,8 +33,9 @@ export function updateSplitAlarms(context: HealthContext): void {
       continue;
     }
     split.since ??= now;
-    if (now - split.since >= Math.max(CONFIRM_MIN_MS, CONFIRM_POLLS * env.cluster.timing.pollMs))
+    if (now - split.since >= Math.max(CONFIRM_MIN_MS, CONFIRM_POLLS * env.cluster.timing.pollMs)) {
       raiseAlarm(context, key, 'net-split', { net: name, nodes: [env.self.name, ...peers].sort() });
+    }
   }
 }
 

@@ -87,13 +87,14 @@ export function updateSharedLinkDetails(context: HealthContextWithoutActions, ni
   const addresses = env.host[nic]?.addresses ?? [];
   if (addresses.some(isMovableAddress)) shared.isActive = true;
   const { bond, ports } = bondStatus(env, state.nics[nic]!);
-  if (bond && ports)
+  if (bond && ports) {
     shared.bond = {
       name: bond.name,
       mode: bond.mode,
       ...(bond.minLinks && { minLinks: bond.minLinks }),
       members: ports,
     };
+  }
   if (isDeepEqual(shared, link.shared)) return;
   link.shared = shared;
   reportLinkDetailsSoon(context);

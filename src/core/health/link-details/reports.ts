@@ -30,8 +30,9 @@ export function takeDueLinkDetailsReports(
   const incarnation = state.sessions[node]?.accepted;
   if (health !== 'alive' || !incarnation) return [];
   let schedule = schedules[node];
-  if (schedule?.incarnation !== incarnation)
+  if (schedule?.incarnation !== incarnation) {
     schedule = schedules[node] = { incarnation, changedAt: now, dueAt: now, next: 0 };
+  }
   if (now < schedule.dueAt) return [];
   const links = Object.entries(own);
   const parts: HeartbeatPart[] = [];
@@ -53,7 +54,8 @@ export function takeDueLinkDetailsReports(
 export function handleLinkDetailsReport({ state }: HealthContextWithoutActions, node: string, bytes: Uint8Array): void {
   const report = decodeLinkDetailsReport(bytes);
   // `nicKey` caches its results forever, so it must not see names that the configuration lacks.
-  if (report === null || !(`${node}/${report.nic}` in state.netOf))
+  if (report === null || !(`${node}/${report.nic}` in state.netOf)) {
     return countDroppedInput(state, 'heartbeat-malformed');
+  }
   (state.links.peers[node] ??= {})[report.nic] = report.details;
 }

@@ -45,8 +45,9 @@ const computeBridgedNets = memoizeByObject((cluster: Cluster): BridgedNets => {
   for (const net of cluster.nets) {
     const name = nameOf.get(net.name)!;
     const known = nets.get(name);
-    if (known === undefined) nets.set(name, net);
-    else {
+    if (known === undefined) {
+      nets.set(name, net);
+    } else {
       const additional = net.targets.filter(
         (target) => !known.targets.some(({ address }) => address === target.address),
       );

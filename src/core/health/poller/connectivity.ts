@@ -94,8 +94,9 @@ export function storePeerConnectivityRows(
     const key = nicKey(poll.node, row.nic);
     const entries: PeerNicReport['entries'] = [{ at: now, heard }];
     // Keep older entries only if the new row does not list all other NICs.
-    if (heard.length < net.members.length - 1)
+    if (heard.length < net.members.length - 1) {
       entries.push(...withoutListedNics(net.reports[key]?.entries ?? [], heard, reportedAfter));
+    }
     net.reports[key] = { at: now, target, lossPermille, entries: entries };
   }
 }
@@ -144,9 +145,11 @@ export function receptionTimesInReport(report: PeerNicReport): Record<NicKey, { 
   const known = receptionCache.get(report);
   if (known) return known;
   const all: Record<NicKey, { at: Ms; said: Ms }> = {};
-  for (const { at: said, heard } of report.entries)
-    for (const { node, nic, agoMs } of heard)
+  for (const { at: said, heard } of report.entries) {
+    for (const { node, nic, agoMs } of heard) {
       all[nicKey(node, nic)] = { at: agoMs === AGE_NO_FRAME_RECEIVED ? NEVER : said - agoMs, said };
+    }
+  }
   receptionCache.set(report, all);
   return all;
 }
@@ -154,8 +157,9 @@ export function receptionTimesInReport(report: PeerNicReport): Record<NicKey, { 
 /** Returns the last time at which any NIC of that node received a frame from the NIC `of`, according to its reports. */
 export function lastTimeNodeReceivedFromNic(net: NetState, node: string, of: NicKey): Ms {
   let latest = NEVER;
-  for (const by in net.reports)
+  for (const by in net.reports) {
     if (by.startsWith(`${node}/`)) latest = Math.max(latest, receptionTimesInReport(net.reports[by]!)[of]?.at ?? NEVER);
+  }
   return latest;
 }
 

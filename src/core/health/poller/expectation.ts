@@ -55,13 +55,14 @@ function firstDue(state: HealthState, net: NetState): Ms {
  */
 function followPeerPoller(state: HealthState, net: NetState, key: NicKey, poll: PollFrame): void {
   const sender = state.senders[key]!;
-  if (poll.poller && !sender.poller)
+  if (poll.poller && !sender.poller) {
     for (const member of net.members) {
       if (member.node !== poll.node || member.key === key) continue;
       const other = state.senders[member.key];
       if (other !== undefined) other.poller = false;
       for (const name of net.nics) delete state.nics[name]!.expects[member.key];
     }
+  }
   sender.poller = poll.poller;
   sender.polls = poll.kind === 'poll';
 }
@@ -79,13 +80,16 @@ export interface MissedPoll {
 export function collectOverduePolls({ state, now }: HealthContextWithoutActions, net: NetState): MissedPoll[] {
   const misses: MissedPoll[] = [];
   let next = FAR_FUTURE;
-  for (const nic of nicsWithCarrier(state, net))
+  for (const nic of nicsWithCarrier(state, net)) {
     for (const [of, dueAt] of Object.entries(nic.expects)) {
       if (dueAt <= now) {
         delete nic.expects[of];
         misses.push({ nic, of });
-      } else next = Math.min(next, dueAt);
+      } else {
+        next = Math.min(next, dueAt);
+      }
     }
+  }
   net.checkDueAt = next;
   return misses;
 }

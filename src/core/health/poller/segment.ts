@@ -23,7 +23,7 @@ export interface Layer2Segment {
 export function buildLayer2Segments(context: HealthContextWithoutActions, after: Ms): Layer2Segment[] {
   const { state } = context;
   let segments: Layer2Segment[] = [];
-  for (const net of Object.values(state.nets))
+  for (const net of Object.values(state.nets)) {
     for (const nic of nicsWithCarrier(state, net)) {
       const own = segmentAround(context, net, nic, after);
       const keys = own.cards.map(keyOf);
@@ -35,6 +35,7 @@ export function buildLayer2Segments(context: HealthContextWithoutActions, after:
       const answering = [...new Set(all.flatMap((one) => one.answering))];
       segments = [...segments.filter((one) => !touches(one)), { cards, answering }];
     }
+  }
   return segments;
 }
 
@@ -76,9 +77,11 @@ export function findCablingErrors(segments: readonly Layer2Segment[]): CablingFi
   const misplaced: { card: SegmentNic; lies: string }[] = [];
   for (const segment of apart) {
     const lies = nets.get(segment);
-    if (lies !== undefined)
+    if (lies !== undefined) {
       misplaced.push(...segment.cards.filter(({ net }) => net !== lies).map((member) => ({ card: member, lies })));
-    else undecided.push(sidesOf(segment));
+    } else {
+      undecided.push(sidesOf(segment));
+    }
   }
   while (undecided.length > 0) {
     const [first, second] = undecided.shift()!;
@@ -117,11 +120,12 @@ const netsOn = ({ cards }: Layer2Segment): string[] => [...new Set(cards.map(({ 
 function joinedNets(segment: Layer2Segment): [string, string] | null {
   const nets = netsOn(segment);
   const enough = Math.min(2, nodesOn(segment).size);
-  for (const [i, first] of nets.entries())
+  for (const [i, first] of nets.entries()) {
     for (const other of nets.slice(i + 1)) {
       const others = nodesOn(segment, other);
       if ([...nodesOn(segment, first)].filter((node) => others.has(node)).length >= enough) return [first, other];
     }
+  }
   return null;
 }
 

@@ -85,8 +85,9 @@ export function worstNetFrameLossRate(context: HealthContextWithoutActions, net:
     if (nic.link === 'up') worst = Math.max(worst, worstNicFrameLossRate(context, nic));
   }
   const freshAfter = now - 10 * env.cluster.timing.pollMs;
-  for (const report of Object.values(net.reports))
+  for (const report of Object.values(net.reports)) {
     if (report.at > freshAfter) worst = Math.max(worst, report.lossPermille / 1000);
+  }
   return worst;
 }
 

@@ -39,12 +39,14 @@ export function listAttachments(context: HealthContextWithoutActions, net: NetSt
     return { ...names, switch: nameOf(neighbor) };
   };
   const attachments: Record<string, Attachment[]> = {};
-  for (const [i, { key, nic }] of net.members.entries())
-    if (neighbors[i]!.length > 0)
+  for (const [i, { key, nic }] of net.members.entries()) {
+    if (neighbors[i]!.length > 0) {
       attachments[key] = neighbors[i]!.map(([device, neighbor]) => ({
         ...attachmentOf(neighbor),
         ...(device !== nic && { bondPort: device }),
       }));
+    }
+  }
   for (const [name, nics] of Object.entries(context.env.cluster.switches ?? {})) {
     const keys = net.members.filter(({ node, nic }) => nics.includes(`${node}.${nic}`)).map(({ key }) => key);
     // The file may have another name for a switch than LLDP has.

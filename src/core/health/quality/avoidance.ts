@@ -104,8 +104,9 @@ export function updateDestinations(
   if (own.avoidance.is === 'following') {
     const { since, fault, hold, follows } = own.avoidance;
     // If the NIC that was left still loses frames without any traffic, the two faults are unrelated.
-    if (now - since > paceOf(env.cluster).windowMs && avoided.includes(follows))
+    if (now - since > paceOf(env.cluster).windowMs && avoided.includes(follows)) {
       own.avoidance = { is: 'leaving', since, fault, hold, cleaner: [] };
+    }
   }
   if (own.avoidance.is === 'leaving') own.avoidance.cleaner = chooseCleanerNics(context, nic, own, matrix, avoided);
 }

@@ -193,8 +193,9 @@ function arePollsMissing(survey: Survey, from: Member, to: Member, arrivals: Arr
   if (silentMs < PAUSE_POLLS * pollMs) return false;
   const health = state.peers[from.node]?.health;
   // Any node polls on at least one of its NICs.
-  if ((health === 'lost' || health === 'unheard') && isNodeSilent(survey, from.node, to))
+  if ((health === 'lost' || health === 'unheard') && isNodeSilent(survey, from.node, to)) {
     return health === 'lost' || silentMs >= 2 * outageMs;
+  }
   const deadMs = DEAD_SAMPLES * sampleMs;
   if (silentMs < deadMs || hasJustResumed(survey, pollMs)) return false;
   const [sender, receiver] = [downs.get(from.key), downs.get(to.key)];
@@ -220,8 +221,9 @@ function areProbesMissing(survey: Survey, from: Member, to: Member, arrivals: Ar
   const { env, state } = survey;
   const { idleMs, outageMs } = paceOf(env.cluster);
   const { pollAt, probeAt, probesKnownAt } = arrivals;
-  if (probeAt === NEVER || probesKnownAt - Math.max(pollAt, probeAt, listeningSince(survey, from, to)) < 2 * outageMs)
+  if (probeAt === NEVER || probesKnownAt - Math.max(pollAt, probeAt, listeningSince(survey, from, to)) < 2 * outageMs) {
     return false;
+  }
   // A node sends no probes to one that is offline in its view.
   const isInContact = ({ node }: Member): boolean => {
     const paths = state.peers[node]?.paths ?? [];

@@ -31,8 +31,9 @@ export function updateFindings(
   if (known.length > 0) findings.detour!.partners = [...new Set([...known, ...better])];
   else findings.detour = confirm(context, findings, 'detour', better);
 
-  if (losesOnlyLarge(blamed) && lossRatio(sumTallies(blamed.map(({ large }) => large))) >= MTU_FAULT_RATIO)
+  if (losesOnlyLarge(blamed) && lossRatio(sumTallies(blamed.map(({ large }) => large))) >= MTU_FAULT_RATIO) {
     return 'mtu';
+  }
   return isBlamed(findings) || findings.detour !== null ? 'random' : 'none';
 }
 
@@ -47,9 +48,11 @@ function trackLossyPartners(
   const lossy = paths.filter((path) => touches(path, key) && isLossy(path));
   const partners = [...new Set(lossy.map(({ from, to }) => (from === key ? to : from)))];
   const before = Object.keys(findings.lossySince);
-  if (before.some((other) => !partners.includes(other))) discardWitnessTallies(own);
-  else if (before.length === 0 && partners.length > 0)
+  if (before.some((other) => !partners.includes(other))) {
+    discardWitnessTallies(own);
+  } else if (before.length === 0 && partners.length > 0) {
     keepRecentWitnessTallies(own, now, ONSET_SAMPLES * paceOf(env.cluster).sampleMs);
+  }
   if (key in witnesses) witnesses[key] = witnessTallies(own);
   findings.lossySince = Object.fromEntries(partners.map((other) => [other, findings.lossySince[other] ?? now]));
   return partners;

@@ -106,8 +106,9 @@ export function lossByFlapping(
   if (!quality.flapping?.isProven) return null;
   const { outages } = quality.flapping;
   const isReportOnly = bridgedNetConfig(env, net.name).quality?.reportOnly === true;
-  if (!reaches(FLAPPING, outages, now) || hasEnded(outages, now))
+  if (!reaches(FLAPPING, outages, now) || hasEnded(outages, now)) {
     return isReportOnly ? null : { isLossy: false, cleaner: [] };
+  }
   // An operator may bring a package here after a repair, and only a further outage sends it away again.
   const mayMove = !isReportOnly && (latestPackageStart(context) ?? Infinity) < outages.at(-1)!.from;
   const clean = mayMove

@@ -74,8 +74,9 @@ function updateVerdict(context: HealthContext, nic: NicState, own: NicQuality): 
   const { health, reason } = verdict;
   const isOurs = reason === 'lossy' || reason === 'small-frames' || reason === 'impaired';
   // Another defect is just as serious, and the NIC is evaluated again when it ends.
-  if (health !== 'up' || !(isOurs || (caveat !== undefined && (reason === undefined || reason === 'unproven'))))
+  if (health !== 'up' || !(isOurs || (caveat !== undefined && (reason === undefined || reason === 'unproven')))) {
     return false;
+  }
   const cause = caveat ?? (reason === 'small-frames' ? 'long-frames-pass' : 'loss-ended');
   return setNicVerdict(context, config, nic, 'up', caveat, cause, { directions: Object.keys(own.findings.blame) });
 }

@@ -109,6 +109,7 @@ export function noteLostHeartbeats(
   // With several paths, the missing heartbeats may have been sent on another one.
   const isLoss = peer.paths.length === 1 || silentMs > 1.5 * intervalMs;
   const from = state.nets[nic.net]!.members.find(({ node }) => node === peer.node);
-  if (from && isLoss && silentMs < paceOf(env.cluster).outageMs)
+  if (from && isLoss && silentMs < paceOf(env.cluster).outageMs) {
     noteLostFrames(context, nic, from.key, isActive ? gap : 1);
+  }
 }

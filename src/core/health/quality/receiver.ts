@@ -101,8 +101,9 @@ function measure(context: HealthContextWithoutActions, nic: NicState, path: Rece
   if (isSteady) {
     const lost = countProbe(path, probe, now, limits);
     const floorMs = load === 'busy' ? shortestRoundTripToNode(context, nic.net, probe.node) : Infinity;
-    if (echo > 0 && heldMs < limits.pace.outageMs)
+    if (echo > 0 && heldMs < limits.pace.outageMs) {
       recordRoundTrip(path, Math.max(0, now - echo - heldMs), load === 'reverse' ? null : floorMs, now, limits);
+    }
     if (lost > 0 && path.lossy === null) startTest(context, nic.net, path.score > URGENT_SCORE);
   }
   Object.assign(path, { small, large, mtu, time, echo, at: now });
@@ -129,8 +130,9 @@ function storeRow(
   const { at: before = NEVER, senders = {} } = quality.rows[of] ?? {};
   const oldestListed = now - 2 * limitsOf(env, net).pace.outageMs;
   for (const [from, measured] of Object.entries(row.paths)) {
-    if (senders[from]?.total.sent !== measured.total.sent)
+    if (senders[from]?.total.sent !== measured.total.sent) {
       senders[from] = { total: measured.total, heardAfter: Math.max(before, oldestListed) };
+    }
   }
   quality.rows[of] = { ...row, senders };
 }

@@ -207,8 +207,9 @@ function lossRatioSinceOnset(samples: readonly Sample[]): number {
 function selectEvidence(path: Reception, samples: readonly Sample[]): readonly Sample[] {
   const { lossy, bursts } = path;
   // When a common fault ends, the paths become clean one after another, and the last ones must not look guilty.
-  if (lossy !== null && !isPeriodic(path) && lossy.cleanRun * lossy.ratio >= EXPECTED_LOSSES_UNTIL_CLEAN / 2)
+  if (lossy !== null && !isPeriodic(path) && lossy.cleanRun * lossy.ratio >= EXPECTED_LOSSES_UNTIL_CLEAN / 2) {
     return samples.filter(({ at }) => at >= lossy.lostAt);
+  }
   if (bursts.length > 1) return samples;
   // A single burst must not make a NIC look worse than the others while something else makes its paths lossy.
   const steady = withoutWorstEpisode(samples).filter(({ hasBurst }) => !hasBurst);

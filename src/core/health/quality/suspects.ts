@@ -44,8 +44,9 @@ const unique = <Item>(items: readonly Item[]): Item[] => [...new Set(items)];
 
 /** Returns whether the path certainly passes through the NIC, switch or trunk, in a direction that is faulty. */
 export function crosses(place: FaultPlace, { from, to }: Path): boolean {
-  if (place.kind === 'interface')
+  if (place.kind === 'interface') {
     return (from === place.nic && place.direction !== 'receives') || (to === place.nic && place.direction !== 'sends');
+  }
   if (place.kind === 'switch') return place.nics.includes(from) || place.nics.includes(to);
   if (place.kind !== 'trunk') return false;
   const leaves = (side: 0 | 1): boolean => place.sides[side].includes(from) && place.sides[1 - side]!.includes(to);
@@ -159,8 +160,9 @@ function withCommonOnset(paths: Path[], { silentSince = {} }: Evidence, { togeth
 /** Names a trunk by its sides, in an order that is the same on every node. */
 export function trunkPlace(layout: Layout, near: string[], far: string[], failsFrom?: 0 | 1): FaultPlace {
   const sides = [near.toSorted(), far.toSorted()] as [string[], string[]];
-  if (sides[1][0]! < sides[0][0]!)
+  if (sides[1][0]! < sides[0][0]!) {
     return trunkPlace(layout, far, near, failsFrom === undefined ? undefined : failsFrom ? 0 : 1);
+  }
   const switches = sides.map((nics) => unique(nics.flatMap((nic) => switchOf(layout, nic) ?? [])).sort());
   return {
     kind: 'trunk',

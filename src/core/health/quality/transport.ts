@@ -68,8 +68,9 @@ export function reviewTransport(context: HealthContextWithoutActions, net: NetSt
   const next = net.nics.includes(fault.nic) ? nextPhase(context, net, quality, fault) : null;
   if (next === null) return void delete quality.transportFault;
   if (next !== fault.phase) Object.assign(fault, { phase: next, since: now });
-  if (next === 'trying' || next === 'returning')
+  if (next === 'trying' || next === 'returning') {
     quality.wanted.watch = Math.max(quality.wanted.watch, now + 2 * paceOf(env.cluster).sampleMs);
+  }
 }
 
 /** Returns null if the fault has ended, or has been located. */

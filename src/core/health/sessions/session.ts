@@ -61,8 +61,9 @@ export function admitPollFrame(
   session.lastMessageAt = now;
   // Begin tracking the sequence number that separates replays from live frames only with a frame that names this daemon
   // instance. Any other frame may be a replay from before this daemon started, and its number would be too low.
-  if (session.mark > 0 || poll.sessions.some((it) => namesUs(env, it)))
+  if (session.mark > 0 || poll.sessions.some((it) => namesUs(env, it))) {
     advanceReplaySequenceThreshold(context, session);
+  }
   return null;
 }
 
@@ -120,8 +121,9 @@ export function admitPeerIncarnation(
   if (accepted !== '' && state.peers[node]?.health !== 'left') {
     const { heartbeatMs, nodeTimeoutMs } = env.cluster.timing;
     const isCopied = isBack || session.livesBeside;
-    if (now - session.lastMessageAt < (isCopied ? nodeTimeoutMs : LIVE_WITHIN_INTERVALS * heartbeatMs))
+    if (now - session.lastMessageAt < (isCopied ? nodeTimeoutMs : LIVE_WITHIN_INTERVALS * heartbeatMs)) {
       return isCopied ? 'copied' : 'unproven';
+    }
   }
   replace(state, node, session, incarnation, isBack);
   session.acceptedAt = now;
@@ -199,14 +201,16 @@ function forgetPeer(state: HealthState, node: string): void {
   delete state.quality?.lossyNets[node];
   const theirs = (key: string): boolean => key.startsWith(`${node}/`);
   for (const key of Object.keys(state.senders)) if (theirs(key)) delete state.senders[key];
-  for (const net of Object.values(state.nets))
+  for (const net of Object.values(state.nets)) {
     for (const key of Object.keys(net.reports)) if (theirs(key)) delete net.reports[key];
+  }
   for (const nic of Object.values(state.nics)) {
-    for (const [key, heard] of Object.entries(nic.hears))
+    for (const [key, heard] of Object.entries(nic.hears)) {
       if (theirs(key)) {
         heard.sequence = 0;
         heard.round = 0;
       }
+    }
     for (const key of Object.keys(nic.expects)) if (theirs(key)) delete nic.expects[key];
   }
 }

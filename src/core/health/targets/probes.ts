@@ -119,8 +119,9 @@ export function sendProbe(
   let bytes: Uint8Array;
   let sender: RequestSender = 'own';
   let destination = destinationOf(context, path);
-  if (ipFamily(address) === 6) bytes = buildTargetSolicitation(context.env.cluster, observed, address, destination);
-  else {
+  if (ipFamily(address) === 6) {
+    bytes = buildTargetSolicitation(context.env.cluster, observed, address, destination);
+  } else {
     const from = isAddressProven ? ({ sender: 'none', address: UNSPECIFIED_V4 } as const) : chooseSender(context, path);
     sender = from.sender;
     if (sender === 'borrowed' || pace === 'repair') destination = macOf(context, path);

@@ -82,8 +82,9 @@ export function measureTargetReply(
   if (!quality || !request) return false;
   request.isAnswered = true;
   if (request.kind === 'train') return true;
-  if (id !== undefined || isOnlyCandidate(context, quality, request))
+  if (id !== undefined || isOnlyCandidate(context, quality, request)) {
     quality.latency = recordTargetRoundTrip(context, nic, quality.latency, context.now - request.at);
+  }
   return false;
 }
 
@@ -110,9 +111,11 @@ export function discardSilenceSince({ env, now }: HealthContextWithoutActions, n
   for (const {
     quality,
     contact: { answeredAt },
-  } of Object.values(nic.targets))
-    if (quality && now - answeredAt > togetherMs && Math.abs(answeredAt - at) < togetherMs)
+  } of Object.values(nic.targets)) {
+    if (quality && now - answeredAt > togetherMs && Math.abs(answeredAt - at) < togetherMs) {
       Object.assign(quality, { open: [], lostRun: 0 });
+    }
+  }
 }
 
 export function discardOpenMeasurements({ quality }: PingTargetTracker): void {
@@ -140,8 +143,9 @@ export function advanceTargetMeasurement(context: HealthContext, path: TargetPat
   while (quality.open.length > 0 && now - quality.open[0]!.at >= TIMEOUT_SAMPLES * sampleMs) {
     const requests = quality.open.splice(0, quality.open[0]!.kind === 'train' ? TRAIN.pings : 1);
     for (const request of requests) countRequest(context, path, quality, request);
-    if (requests.length > 1 && quality.test && !isCongested(context, nic))
+    if (requests.length > 1 && quality.test && !isCongested(context, nic)) {
       quality.test.score = Math.min(SCORE.proven, quality.test.score + scoreTrain(requests));
+    }
   }
   if (quality.test === null) startTestIfDue(context, path, quality);
   else judgeTest(context, path, quality);
@@ -149,8 +153,9 @@ export function advanceTargetMeasurement(context: HealthContext, path: TargetPat
   if (test === null || now < test.trainDueAt || target.contact.missed > 0) return;
   test.trainDueAt =
     Math.max(test.trainDueAt, now - sampleMs / 2) + sampleMs * (test.lossy ? TRAIN.samplesWhileLossy : 1);
-  for (let i = 0; i < TRAIN.pings; i++)
+  for (let i = 0; i < TRAIN.pings; i++) {
     out.push({ kind: 'send-echo', nic: nic.nic, target: address, id: openTargetRequest(target, 'train', now) });
+  }
 }
 
 function countRequest(
@@ -176,8 +181,9 @@ function countRequest(
   tally.lost++;
   if (quality.lostRun++ === 0) quality.lossesAt = [...quality.lossesAt.slice(-1), at];
   if (lossy || isDormant(target)) quality.total.lost++;
-  if (lossy && (kind === 'probe' || bridgedNetConfig(env, nic.net).routed))
+  if (lossy && (kind === 'probe' || bridgedNetConfig(env, nic.net).routed)) {
     Object.assign(lossy, { lostAt: at, cleanRun: 0 });
+  }
 }
 
 function scoreTrain(train: readonly Request[]): number {
@@ -229,8 +235,9 @@ function startTestIfDue(
 ): void {
   if (isDormant(target)) Object.assign(quality, { slices: [], lossesAt: [] });
   if (now < quality.pause.until || target.probes.role.is !== 'holder' || !target.pings.isResolved) return;
-  if (hasScatteredLoss(quality, TEST_SAMPLES.quiet * paceOf(env.cluster).sampleMs, now))
+  if (hasScatteredLoss(quality, TEST_SAMPLES.quiet * paceOf(env.cluster).sampleMs, now)) {
     quality.test = { since: now, trainDueAt: now, score: 0, lossy: null };
+  }
 }
 
 function judgeTest(
@@ -246,8 +253,9 @@ function judgeTest(
   const isLimited = !routed && lossRatio(echo) > 3 * lossRatio(probe);
   const ratio = lossRatio(isLimited ? probe : sumTallies([echo, probe]));
   const isAboveThreshold = ratio >= limitsOf(env, nic.net).lossRatio && (routed || probe.lost >= PROBES_LOST_MIN);
-  if (test.score >= SCORE.proven && isAboveThreshold)
+  if (test.score >= SCORE.proven && isAboveThreshold) {
     test.lossy ??= { ratio, lostAt: quality.lossesAt.at(-1)!, cleanRun: 0 };
+  }
   const { lossy } = test;
   if (lossy?.cleanRun === 0 && isAboveThreshold) lossy.ratio = ratio;
   const hasEnded = lossy

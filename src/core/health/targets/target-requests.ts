@@ -184,8 +184,9 @@ function planWithoutAddress(
   const { nic, address, target } = path;
   const holder = holderFor(context, path);
   const isIpv4 = ipFamily(address) === 4;
-  if (holder === undefined || holder.nic.link !== 'up')
+  if (holder === undefined || holder.nic.link !== 'up') {
     return { pace: paceFor(context, net, path), waitsForHolder: false };
+  }
   // This NIC takes over two requests before the holder's silence is proven, so that its own result is known by then.
   const { missed } = holder.target.contact;
   const isHolderSilent = missed >= 2 && missed >= probesNeeded(context, net, [holder.target]) - 2;
@@ -196,8 +197,9 @@ function planWithoutAddress(
   }
   if (role.followsHolder && !isDormant(target)) leaveCurrentPhase(target.contact, 'outdated');
   setFollowsHolder(role, false);
-  if (mayDifferFromHolder(context, net, nic, holder, { isHolderSilent }))
+  if (mayDifferFromHolder(context, net, nic, holder, { isHolderSilent })) {
     return { pace: paceFor(context, net, path), waitsForHolder: false };
+  }
   if (isDormant(holder.target)) leaveCurrentPhase(target.contact, 'dormant');
   return null;
 }

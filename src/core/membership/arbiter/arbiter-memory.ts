@@ -24,11 +24,13 @@ export function describeArbiterRollback(
   if (known?.storageId !== record.storageId) return null;
   const { version } = record.document;
   if (record.term < known.term) return `its election term went back from ${known.term} to ${record.term}`;
-  if (compareVersions(version, known.version) < 0)
+  if (compareVersions(version, known.version) < 0) {
     return `its cluster state went back from version ${versionText(known.version)} to ${versionText(version)}`;
+  }
   if (record.beat < known.beat) return `its write counter went back from ${known.beat} to ${record.beat}`;
-  if (token.created === known.stamp.created && isLess(token.modified, known.stamp.modified))
+  if (token.created === known.stamp.created && isLess(token.modified, known.stamp.modified)) {
     return `its revision went back from ${known.stamp.modified} to ${token.modified}`;
+  }
   return null;
 }
 

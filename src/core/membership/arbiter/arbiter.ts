@@ -191,8 +191,9 @@ function noteChange({ state, now }: MembershipContextWithoutActions, arbiter: Ar
   const { coordinator } = state.contact;
   const version = clusterStateVersionInRecord(state.record);
   const last = arbiter.lastChange;
-  if (coordinator === null || (last?.coordinator === coordinator && compareVersions(last.version, version) === 0))
+  if (coordinator === null || (last?.coordinator === coordinator && compareVersions(last.version, version) === 0)) {
     return;
+  }
   arbiter.lastChange = { at: now, coordinator, version };
 }
 
@@ -381,8 +382,9 @@ export function handleArbiterAnswer(
   arbiter.question = null;
   const answer = given.outcome === 'blocks' ? diskReadToArbiterResponse(context, arbiter, question, given) : given;
   const wasRead = isRead(question.request);
-  if (question.purpose.for === 'vote' && state.election.role === 'candidate')
+  if (question.purpose.for === 'vote' && state.election.role === 'candidate') {
     bringElectionForwardTo(state.campaign, question.purpose.retryAt ?? FAR_FUTURE);
+  }
   // A request that has timed out has already waited longer than the pause.
   const pauseFrom = answer.outcome === 'unknown' ? question.at : now;
   if (answer.outcome !== 'done' || wasRead) arbiter.pauseUntil = pauseFrom + env.cluster.timing.heartbeatMs / 4;
@@ -461,8 +463,9 @@ function applyArbiterRecord(
       before?.record.term === record.term &&
       record.term >= state.record.term &&
       state.election.role !== 'coordinator'
-    )
+    ) {
       resetElectionTimer(context);
+    }
   }
   // Rule F10: the arbiter has no vote yet, and what an earlier cluster left in it must not depose the coordinator.
   if (state.kind !== 'solo') {
@@ -470,8 +473,9 @@ function applyArbiterRecord(
     // The state that came with this candidate's own vote is not adopted, because it writes that state when it is elected.
     const isOwnVote =
       answer.outcome === 'done' && question.purpose.for === 'vote' && state.election.role === 'candidate';
-    if (state.election.role !== 'coordinator' && !isOwnVote && mayAdoptClusterState(context, record.document))
+    if (state.election.role !== 'coordinator' && !isOwnVote && mayAdoptClusterState(context, record.document)) {
       adoptClusterState(context, record.document);
+    }
     resumeOffice(context, arbiter);
   }
   // The pause after a read limits polling. A coordinator does not poll, and its lease may depend on the next write.

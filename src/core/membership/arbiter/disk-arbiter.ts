@@ -140,8 +140,9 @@ export function checkDiskWriteForConflicts(
 ): DiskWriteResult {
   const own = blocks[self];
   if (own === null) return unclear('damaged', `the slot of node ${self} on the arbiter disk is damaged`);
-  if (!isSameWrite(own, block) || own?.term !== block.term || own.role !== block.role)
+  if (!isSameWrite(own, block) || own?.term !== block.term || own.role !== block.role) {
     return unclear('stale', 'the arbiter disk did not return the data that was just written to it');
+  }
   for (const [node, other] of Object.entries(blocks)) {
     if (node === self) continue;
     if (other === null) return unclear('damaged', `the slot of node ${node} on the arbiter disk is damaged`);
@@ -188,8 +189,9 @@ export function diskReadToArbiterResponse(
   if (problem !== null) {
     // Although this read of the disk is rejected, remember whether this node's own block is damaged. If two blocks are
     // damaged, each node must repair its own, or both would wait forever.
-    if (own !== undefined && (own === null || disk.blocks[self] === null))
+    if (own !== undefined && (own === null || disk.blocks[self] === null)) {
       disk.blocks = { ...disk.blocks, [self]: own };
+    }
     return { outcome: 'unknown', text: problem.text, why: problem.why };
   }
   disk.blocks = view.blocks;
@@ -228,14 +230,17 @@ function findBlockProblem(
   { blocks: before }: DiskArbiterLocalState,
   blocks: Blocks,
 ): (DiskWriteResult & { is: 'unclear' }) | null {
-  for (const [node, block] of Object.entries(blocks))
-    if (block === null && node !== self)
+  for (const [node, block] of Object.entries(blocks)) {
+    if (block === null && node !== self) {
       return unclear('damaged', `the slot of node ${node} on the arbiter disk is damaged`);
+    }
+  }
   for (const [node, known] of Object.entries(before)) {
     const block = blocks[node];
     if (!known || block === null || (block !== undefined && block.run !== known.run)) continue;
-    if ((block?.writes ?? 0) < known.writes)
+    if ((block?.writes ?? 0) < known.writes) {
       return unclear('stale', `the slot of node ${node} on the arbiter disk went back to an older version`);
+    }
   }
   return null;
 }

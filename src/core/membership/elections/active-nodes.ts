@@ -6,8 +6,9 @@ import type { MembershipContextWithoutActions } from '../state.js';
 /** Counts the packages that should run on each node. Nodes without any are left out. */
 export const packageCountsByNode = memoizeByObject(({ placements }: ClusterState): ReadonlyMap<string, number> => {
   const counts = new Map<string, number>();
-  for (const { node, state } of Object.values(placements))
+  for (const { node, state } of Object.values(placements)) {
     if (node !== null && state === 'run') counts.set(node, (counts.get(node) ?? 0) + 1);
+  }
   return counts;
 });
 

@@ -42,8 +42,9 @@ export function detectBoot(
   if (bootMark === undefined) return;
   const mark: Partial<BootMark> | null = bootMark;
   const sinceUptimeMs = mark === null && run === null ? hostUpMs : mark?.newcomerSinceUptimeMs;
-  if (state.kind === 'solo' && typeof sinceUptimeMs === 'number')
+  if (state.kind === 'solo' && typeof sinceUptimeMs === 'number') {
     startedAsNewcomer(state.boot, sinceUptimeMs, hostUpMs, now);
+  }
   // Versions before 0.5.0 leave no mark, but their other records show that they have run since the boot.
   if (mark === null ? run !== null : mark.hasJoined === true) return;
   if (mark?.wasRolledBack === true) machineRolledBack(state.boot);

@@ -117,8 +117,9 @@ export function distributeInitialState({ env, state, now }: MembershipContextWit
     clusterState.version.revision !== 0 ||
     state.election.role === 'coordinator' ||
     !isRecordOnDisk(state)
-  )
+  ) {
     return;
+  }
   if (now < state.campaign.resendFoundingAt) return;
   const { heartbeatMs } = env.cluster.timing;
   for (const { name, storageId } of clusterState.voters.next) {
@@ -142,10 +143,12 @@ export function whyForceStartIsRefused({ env, state, now }: MembershipContextWit
   const { coordinator, coordinatorHeardAt } = state.contact;
   const hasCoordinator =
     election.role !== 'coordinator' && now - (coordinator === null ? NEVER : coordinatorHeardAt) < nodeTimeoutMs;
-  if (hasCoordinator || (election.role === 'coordinator' && now < majorityLeaseEnd(env, state, election)))
+  if (hasCoordinator || (election.role === 'coordinator' && now < majorityLeaseEnd(env, state, election))) {
     return `--force is not needed: the cluster has a quorum, and ${coordinator ?? env.self.name} is its coordinator`;
-  if (!isRecordOnDisk(state))
+  }
+  if (!isRecordOnDisk(state)) {
     return 'the state directory cannot be written. Free some space or repair the file system first';
+  }
   const newer = otherNodeNames(env).find((name) => {
     const { health, header } = state.peers[name] ?? {};
     return (
@@ -191,8 +194,9 @@ export function forceClusterState(context: MembershipContext, unixMs: number | u
   const voters = presentVoters(context);
   const arbiter = arbiterVoterKey(state);
   const hasArbiter = arbiter !== null && now - state.arbiter!.answeredAt < 2 * nodeTimeoutMs && canArbiterVote(state);
-  if (hasArbiter && hasVotingArbiter(env.cluster))
+  if (hasArbiter && hasVotingArbiter(env.cluster)) {
     voters.push({ name: ARBITER_VOTER_NAME, storageId: state.arbiter!.seen!.record.storageId });
+  }
   // A node that has lost its state continues from the arbiter's copy.
   const clusterState = stored ?? state.arbiter?.seen?.record.document ?? null;
   const present = voters.map(voterKey);

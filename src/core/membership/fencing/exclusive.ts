@@ -93,8 +93,9 @@ export function findStorageUser(env: NodeEnvironment, state: MembershipState, na
     if (isHeard) return { code: 'stop-unconfirmed', node, package: name };
     // A package that the cluster state has never placed may still be running on this peer, under another name or from a
     // cluster state that was lost.
-    if (job?.isUnclean || (holder === null && !clusterState.orders.removedNodes.includes(node)))
+    if (job?.isUnclean || (holder === null && !clusterState.orders.removedNodes.includes(node))) {
       return { code: 'may-still-run', node, package: name, needsConfirmation: true };
+    }
   }
   return null;
 }
@@ -105,8 +106,9 @@ export type PeerRelease = Extract<FenceWait, { code: 'unclean' | 'stop-unconfirm
 export function findHoldingPeer({ peers, record }: MembershipState, name: string): PeerRelease | null {
   for (const [node, peer] of Object.entries(peers)) {
     const job = peer.header?.jobs[name];
-    if (isOnline(peer) && job?.held && record.document?.fences?.[node]?.cut !== 'storage')
+    if (isOnline(peer) && job?.held && record.document?.fences?.[node]?.cut !== 'storage') {
       return { code: job.isUnclean ? 'unclean' : 'stop-unconfirmed', node, package: name };
+    }
   }
   return null;
 }

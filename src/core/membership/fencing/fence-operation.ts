@@ -138,8 +138,9 @@ export function handleFenceAgentResult(
   };
   fence.run = null;
   fence.changedAt = now;
-  if (!isDone)
+  if (!isDone) {
     fence.text = `${fenceAgentName(agent)} ${env.wording.agentOutcome(outcome)}${lastOutputLineAsErrorSuffix(output)}`;
+  }
   const effect = fence.does === 'fence' ? fenceAgentEffectOnAddresses(agent) : 'node';
   const hasFenced = isDone && fence.does === 'fence';
   const cut = storageFencingMethod(agent);
@@ -183,8 +184,9 @@ function whyFencingIncomplete(
   fence: FenceOperation,
   agent: FenceAgent,
 ): string | null {
-  if (agent.cuts === 'storage')
+  if (agent.cuts === 'storage') {
     return fence.at === fence.agents.length - 1 ? null : 'the node is still connected to the network';
+  }
   if (fenceAgentEffectOnAddresses(agent) !== 'node') return 'that agent does not isolate the node';
   const awaitsCut = fence.cut === undefined && holdsExclusiveStorage(env, state, node);
   return awaitsCut && storageFenceAgentNames(env.cluster, node).length > 0
@@ -220,8 +222,9 @@ export function logFenceEvent(
   evidence: Record<string, unknown>,
 ): void {
   logEvent(context, { event: does === 'fence' ? 'fencing' : 'unfencing', peer: node, to, cause, evidence });
-  for (const subject of [node, ...packagesPlacedOn(context, node).map(({ name }) => name)])
+  for (const subject of [node, ...packagesPlacedOn(context, node).map(({ name }) => name)]) {
     recordDecision(context, subject, text, cause, evidence);
+  }
 }
 
 /** Returns the time from which a running agent counts as timed out. */

@@ -188,8 +188,9 @@ function desiredFenceRecords(
   const marked: Record<string, FenceRecord> = { ...present };
   // Drop pending records from an earlier coordinator for this node and for removed nodes, because neither is ever
   // fenced.
-  for (const node of [self.name, ...removed])
+  for (const node of [self.name, ...removed]) {
     if (marked[node]?.state === 'due' && !marked[node].cut) delete marked[node];
+  }
   for (const [node, fence] of Object.entries(fencing.nodes)) {
     if (fence.does === 'fence') {
       if (!wasFencingAttempted(fence)) continue;
@@ -197,7 +198,9 @@ function desiredFenceRecords(
       // Keep a storage cut on record until the node is unfenced. Power, by contrast, may have been restored by hand.
       const cut = present?.[node]?.cut === 'storage' ? 'storage' : fence.cut;
       marked[node] = { ...(fence.phase === 'done' ? { state: 'done', ...by } : { state: 'due' }), ...(cut && { cut }) };
-    } else if (isUnfenced(fence)) delete marked[node];
+    } else if (isUnfenced(fence)) {
+      delete marked[node];
+    }
   }
   return Object.keys(marked).length > 0 ? marked : undefined;
 }

@@ -65,12 +65,14 @@ export function adaptClusterStateToLocalConfig(env: NodeEnvironment, stored: Clu
   // If the new configuration no longer allows a package on its node, remove the placement, since that node stops
   // serving when its lease expires. With `fence: none` nothing blocks its addresses then, so the node has to confirm
   // the stop instead.
-  if (fence !== 'none')
+  if (fence !== 'none') {
     for (const { name, nodes, exclusive } of packages) {
       const placement = placements[name];
-      if (!exclusive && placement?.node != null && placement.state === 'run' && !nodes.includes(placement.node))
+      if (!exclusive && placement?.node != null && placement.state === 'run' && !nodes.includes(placement.node)) {
         placements[name] = { node: null, epoch: placement.epoch, state: 'run' };
+      }
     }
+  }
   // The package's owner may be running either configuration, so a watchdog counts only if both have one, and then with
   // the longer timeout.
   for (const [name, { watchdogMs: before, ...placement }] of Object.entries(placements)) {
@@ -158,8 +160,9 @@ export function mayGrantLeases(
   { committed, before }: { committed: StateVersion; before: ClusterState | null },
   clusterState: ClusterState | null,
 ): boolean {
-  if (clusterState === null || committed.term !== clusterState.version.term || !matchesLocalConfig(env, clusterState))
+  if (clusterState === null || committed.term !== clusterState.version.term || !matchesLocalConfig(env, clusterState)) {
     return false;
+  }
   return matchesLocalConfig(env, before) || compareVersions(committed, clusterState.version) >= 0;
 }
 

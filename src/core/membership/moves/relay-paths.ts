@@ -45,8 +45,9 @@ export function relayPathsOf({ resources, drainMs }: Package, from: string, to: 
 }
 
 export function recordPathTestResult(relays: RelayFailures, { path, length, failure }: PathTestResult, at: Ms): void {
-  if (failure !== null)
+  if (failure !== null) {
     relays.failedPaths = { ...relays.failedPaths, [relayPathKey(path)]: { path, length, failure, at } };
+  }
   const failed: Record<string, RelayPathFailure> | undefined = relays.failedPaths;
   if (failure !== null || failed === undefined) return;
   delete failed[relayPathKey(path)];

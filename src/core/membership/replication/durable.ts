@@ -90,8 +90,9 @@ export function isRecordOnDisk(state: MembershipState): boolean {
 export function mayActAsCoordinator({ env, state }: MembershipContextWithoutActions): boolean {
   const { durable, record, storage, election } = state;
   if (durable === null || durable.term !== record.term) return false;
-  if (durable.votedFor?.name !== record.votedFor?.name || durable.votedFor?.storageId !== record.votedFor?.storageId)
+  if (durable.votedFor?.name !== record.votedFor?.name || durable.votedFor?.storageId !== record.votedFor?.storageId) {
     return false;
+  }
   if (election.role === 'coordinator' && election.outlastsDisk) return true;
   // After a failed write, stay silent until one succeeds, because each retry may hang as well.
   if (storage.hasLastWriteFailed) return false;
@@ -114,10 +115,13 @@ export function handleDurableWriteResult(
   if (failed === undefined) {
     writable(state).durable = write.record;
     writeSucceeded(state.storage, write, now);
-    if (state.election.role === 'candidate')
+    if (state.election.role === 'candidate') {
       postponeElectionUntil(state.campaign, now + slowDiskAllowanceMs(env, state));
+    }
     // A vote has only now left this node, and the candidate needs a moment to count it.
-    else postponeElectionUntil(state.campaign, now + Math.min(state.storage.writeTookMs, minElectionTimeoutMs(env)));
+    else {
+      postponeElectionUntil(state.campaign, now + Math.min(state.storage.writeTookMs, minElectionTimeoutMs(env)));
+    }
     clearAlarm(context, 'state-not-stored');
     return;
   }

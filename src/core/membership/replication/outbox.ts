@@ -49,8 +49,9 @@ export function inlineOrChunkClusterState(
   const text = serialized(clusterState);
   if (text.length <= INLINE_CLUSTER_STATE_MAX_BYTES && !isFounding) return { how: 'whole', text };
   const send = isFounding ? enqueueMessage : enqueueWithoutWaitingForDisk;
-  for (const piece of splitIntoStateChunks(text, { isFounding, term, version: clusterState.version }))
+  for (const piece of splitIntoStateChunks(text, { isFounding, term, version: clusterState.version })) {
     send(state, to, piece);
+  }
   return { how: 'pieces' };
 }
 

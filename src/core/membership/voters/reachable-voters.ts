@@ -34,8 +34,9 @@ export function allBut(names: readonly string[]): (voter: VoterKey) => boolean {
 export function absentVoters(env: NodeEnvironment, state: MembershipState, { voters }: ClusterState): string[] {
   const absent = [...voters.next, ...(voters.previous ?? [])]
     .filter(({ name, storageId }) => {
-      if (name === ARBITER_VOTER_NAME)
+      if (name === ARBITER_VOTER_NAME) {
         return state.arbiter?.seen?.record.storageId !== storageId || !isArbiterReached(state);
+      }
       if (name === env.self.name) return storageId !== state.record.storageId;
       const { health, header } = state.peers[name] ?? {};
       return health !== 'alive' || header?.storageId !== storageId;

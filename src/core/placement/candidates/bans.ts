@@ -10,9 +10,11 @@ export function bansOf({ nodes, reachability, memory, now }: ClusterSnapshot, na
   const probed = reachability?.[name];
   const failedStart = memory.failed[`${name}@${node}`];
   if (job?.failure === 'here') bans.push({ cause: 'program-failed', package: name, node, ...endOf(job.ban, now) });
-  if (probed?.facts.avoided.includes(node))
+  if (probed?.facts.avoided.includes(node)) {
     bans.push({ cause: 'was-unreachable', package: name, node, ...endOf(probed.holds[node], now) });
-  if (isHeld(failedStart, now))
+  }
+  if (isHeld(failedStart, now)) {
     bans.push({ cause: 'start-failed-before', package: name, node, ...endOf(failedStart, now) });
+  }
   return bans;
 }

@@ -33,14 +33,16 @@ export function chooseBestNode(
   ];
   // Prefer a node on which the packages that depend on this one can run too. This applies only to a package without
   // dependencies of its own, because any other must run where its dependencies do.
-  if (candidate.dependsOn.length === 0 && dependencyGroup(snapshot.packages, candidate).length > 1)
+  if (candidate.dependsOn.length === 0 && dependencyGroup(snapshot.packages, candidate).length > 1) {
     orderings.push(
       (node) => (whyGroupCannotRunOnNode(context, node) === null ? 0 : 1),
       (node) => -countGroupMembersOn(snapshot, placements, candidate, node),
     );
+  }
   if (candidate.nodePriorities) orderings.push((node) => -assumedPriority(snapshot, candidate, node));
-  if (candidate.failover === 'min-package-node')
+  if (candidate.failover === 'min-package-node') {
     orderings.push((node) => packageNamesPlacedOn(placements, node).filter((name) => name !== candidate.name).length);
+  }
   return { node: best(eligible, orderings), why };
 }
 

@@ -191,8 +191,9 @@ export function findBlocker(
 ): Reason | null {
   const byOperator = options?.byOperator ?? false;
   const there = snapshot.nodes[node];
-  if (there === undefined || !candidate.nodes.includes(node))
+  if (there === undefined || !candidate.nodes.includes(node)) {
     return { code: 'not-listed', node, package: candidate.name };
+  }
   if (overrides.removedNodes.includes(node)) return { code: 'node-removed', node };
   if (overrides.haltedNodes.includes(node)) return { code: 'node-halted', node };
   const unable = whyNodeIsUnavailable(snapshot, node);
@@ -205,8 +206,9 @@ export function findBlocker(
   // An operator may move the package to a node that keeps losing its lease, if its current node is no better.
   if (!there.keepsLease && (!byOperator || isServedSteadily(snapshot, candidate))) return { code: 'loses-lease', node };
   const down = packageNetsDownOrUnknown(snapshot, candidate, node, false);
-  if (down.length > 0 && !(there.isLastResort && lacksOnlyForgoneNets(snapshot, candidate, down)))
+  if (down.length > 0 && !(there.isLastResort && lacksOnlyForgoneNets(snapshot, candidate, down))) {
     return { code: 'net-down', node, nets: down };
+  }
   const unknown = packageNetsDownOrUnknown(snapshot, candidate, node, null);
   if (unknown.length > 0) return { code: 'net-unknown', node, nets: unknown };
   const unmet = unmetRequiredCheck(snapshot, candidate, node);

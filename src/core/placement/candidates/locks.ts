@@ -62,8 +62,9 @@ export function withLockTimeRemainingUpdated(
   overrides: OperatorOverrides,
 ): OperatorOverrides {
   for (const [key, { left, ...details }] of Object.entries(overrides.locks ?? {})) {
-    if (left === undefined || !snapshot.lasts(conditionOf(key, left.from), Math.min(left.ms, COUNTDOWN_STEP_MS)))
+    if (left === undefined || !snapshot.lasts(conditionOf(key, left.from), Math.min(left.ms, COUNTDOWN_STEP_MS))) {
       continue;
+    }
     const forMs = left.ms - COUNTDOWN_STEP_MS;
     overrides = withLock(overrides, key, forMs > 0 ? withLockDuration(snapshot, details, forMs) : null);
   }

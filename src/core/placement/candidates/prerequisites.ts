@@ -18,21 +18,25 @@ const REPORT_INTERVAL_MS: Ms = 5000;
 export function exchangePackagePrerequisites(context: PlacementStageContext, input: Input): void {
   const { env, state, now } = context;
   if (input.kind === 'equipment-seen') {
-    for (const [name, prerequisites] of Object.entries(input.packages))
+    for (const [name, prerequisites] of Object.entries(input.packages)) {
       storePrerequisites(context, env.self.name, name, prerequisites);
+    }
     if (state.prerequisites) state.prerequisites.sayAt = now;
   }
-  for (const { node, parts } of env.heard)
+  for (const { node, parts } of env.heard) {
     for (const { kind, bytes } of parts) if (kind === PART_KIND.prerequisites) handleReport(context, node, bytes);
+  }
   if (input.kind === 'woke' && now >= (state.prerequisites?.sayAt ?? Infinity)) sendReport(context);
 }
 
 function handleReport(context: PlacementStageContext, node: string, bytes: Uint8Array): void {
   const { env } = context;
   const decoded = decodePrerequisites(bytes);
-  if (decoded !== null && findPackage(env.cluster, decoded[0]) !== undefined)
+  if (decoded !== null && findPackage(env.cluster, decoded[0]) !== undefined) {
     storePrerequisites(context, node, ...decoded);
-  else countDroppedInput(context, 'equipment-damaged');
+  } else {
+    countDroppedInput(context, 'equipment-damaged');
+  }
 }
 
 function storePrerequisites(

@@ -54,8 +54,9 @@ function isAwaitingHandover(context: PlacementStageContext, name: string): boole
   const { env, membership: membershipState, now } = context;
   const clusterState = membership.storedClusterState(membershipState);
   const candidate = findPackage(env.cluster, name);
-  if (clusterState === null || candidate === undefined || membership.knownCoordinator(membershipState) === null)
+  if (clusterState === null || candidate === undefined || membership.knownCoordinator(membershipState) === null) {
     return false;
+  }
   const { orders: overrides, placements } = clusterState;
   const node = placements[name]?.node ?? null;
   if (env.jobs[name]?.isUnclean) return false;

@@ -99,9 +99,11 @@ function announceListeners(context: PlacementStageContext): void {
 function handlePart(context: PlacementStageContext, node: string, bytes: Uint8Array): void {
   const { env } = context;
   const message = decodeMoveWarning(bytes);
-  if (message !== null && env.cluster.packages.some(({ name }) => name === message.package))
+  if (message !== null && env.cluster.packages.some(({ name }) => name === message.package)) {
     handleMessage(context, node, message);
-  else countDroppedInput(context, 'warning-damaged');
+  } else {
+    countDroppedInput(context, 'warning-damaged');
+  }
 }
 
 function handleMessage(context: PlacementStageContext, node: string, message: MoveWarningMessage): void {

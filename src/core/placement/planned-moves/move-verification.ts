@@ -38,8 +38,9 @@ export function noteFailedMoves(snapshot: ClusterSnapshot, task: OperatorRequest
   for (const pkg of movedPackages(snapshot, task)) {
     const failed = failedPlannedMove(snapshot, pkg);
     const source = request.ask === 'node-halt' ? request.node : task.targets[pkg.name]?.from;
-    if (failed !== null && failed.from === source)
+    if (failed !== null && failed.from === source) {
       (task.failedMoves ??= {})[pkg.name] = { from: source, why: snapshot.wording.reason(failed.why) };
+    }
   }
 }
 
@@ -78,8 +79,9 @@ export function verifyMoves(snapshot: ClusterSnapshot, task: OperatorRequestTask
       );
       found.isComplete &&= isBack || (task.request.ask === 'node-halt' && !undoesHalt(task));
     } else if (arrival?.from !== undefined && arrival.from === task.targets[name]?.to) {
-      if (causeTraits(arrival.cause).kind === 'failure')
+      if (causeTraits(arrival.cause).kind === 'failure') {
         found.failures.push(`${name} has left ${arrival.from} again: ${arrival.text}`);
+      }
     } else if (known !== undefined && isRunningOnNode(snapshot, name, node)) {
       const { facts, finding, active } = known;
       const isWaiting = snapshot.nodes[node]?.jobs[name]?.provider === 'waiting';
@@ -87,8 +89,9 @@ export function verifyMoves(snapshot: ClusterSnapshot, task: OperatorRequestTask
       if (isOpen && sourceOfUnverifiedMove(snapshot, name) !== null) {
         found.isComplete = false;
         found.warnings.push(`baton could not verify that clients reach ${name}. Run: baton status`);
-      } else if (finding.state === 'doubtful' && !isOpen)
+      } else if (finding.state === 'doubtful' && !isOpen) {
         found.warnings.push(`${name} may be unreachable: ${finding.text}`);
+      }
     }
   }
   return found;

@@ -102,10 +102,13 @@ export function repeatOrEndMoveWarnings(context: PlacementStageContext, snapshot
     const node = snapshot.clusterState.placements[name]?.node ?? null;
     const hasLeft = !isAsWarned(snapshot, name, warning);
     const latestMs = taskTimeoutMs(context, { request: { ask: 'package-move', package: name } });
-    if (hasLeft && node !== null && isRunningOnNode(snapshot, name, node))
+    if (hasLeft && node !== null && isRunningOnNode(snapshot, name, node)) {
       endWarning(context, name, true, node === warning.to && !warning.isOvertaken ? node : null);
-    else if (hasLeft && now - warning.until >= latestMs) endWarning(context, name, true, null);
-    else if (now - warning.saidAt >= env.cluster.timing.heartbeatMs) repeat(context, name, warning);
+    } else if (hasLeft && now - warning.until >= latestMs) {
+      endWarning(context, name, true, null);
+    } else if (now - warning.saidAt >= env.cluster.timing.heartbeatMs) {
+      repeat(context, name, warning);
+    }
   }
 }
 
@@ -140,8 +143,9 @@ function isInService(snapshot: ClusterSnapshot, pkg: Package, node: string): boo
   const there = snapshot.nodes[node];
   if (there === undefined || snapshot.clusterState.placements[pkg.name]?.state !== 'run') return false;
   if (!there.isRestarting && (there.health !== 'alive' || !there.answers)) return false;
-  if (failureInCurrentPlacement(snapshot, pkg.name) !== undefined || findCheckFailure(snapshot, pkg, node) !== null)
+  if (failureInCurrentPlacement(snapshot, pkg.name) !== undefined || findCheckFailure(snapshot, pkg, node) !== null) {
     return false;
+  }
   return packageNetsDownOrUnknown(snapshot, pkg, node, false).length === 0;
 }
 
@@ -216,12 +220,15 @@ function collectReplies(
     if (!warning.awaited.includes(node) || snapshot.nodes[node]?.health !== 'alive') continue;
     const isReady = ready?.id === warning.id;
     const lateMs = isReady ? ready.lateMs : withinMs;
-    if (!isReady && context.now < warning.until) awaited.push(node);
-    else if (lateMs !== null)
-      for (const task of tasksOf(context, name))
+    if (!isReady && context.now < warning.until) {
+      awaited.push(node);
+    } else if (lateMs !== null) {
+      for (const task of tasksOf(context, name)) {
         (task.late ??= []).push(
           `a program that uses ${name} on ${node} was notified of the planned move, but did not confirm within ${lateMs} ms that it was ready`,
         );
+      }
+    }
   }
   warning.awaited = awaited;
 }

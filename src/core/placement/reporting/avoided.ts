@@ -13,13 +13,14 @@ export function listAvoided(snapshot: ClusterSnapshot): Avoidance[] {
   for (const [node, { health, keepsLease, lossyNets = {} }] of Object.entries(snapshot.nodes)) {
     if (health !== 'alive') continue;
     if (!keepsLease) avoided.push({ cause: 'loses-lease', node, ends: 'recovery' });
-    for (const [net, { isLossy }] of Object.entries(lossyNets))
+    for (const [net, { isLossy }] of Object.entries(lossyNets)) {
       avoided.push({
         cause: isLossy ? 'net-lossy' : 'net-recently-lossy',
         node,
         net,
         ends: isLossy ? 'recovery' : 'node',
       });
+    }
   }
   return [...avoided, ...snapshot.packages.flatMap((pkg) => avoidedForPackage(snapshot, pkg))];
 }
@@ -33,15 +34,17 @@ export function avoidedForPackage(snapshot: ClusterSnapshot, pkg: Package): Avoi
     failoverWait(snapshot, clusterState.orders, pkg, 'program-failed') ??
     failoverWait(snapshot, clusterState.orders, pkg, 'node-lost') ??
     failoverWait(snapshot, clusterState.orders, pkg, 'probe-failed');
-  if (wait !== null)
+  if (wait !== null) {
     avoided.push({ cause: wait.cause, package: name, ...endOf({ until: now + wait.leftMs, times: wait.times }, now) });
+  }
   const backOff = optionalMoveWait(snapshot, clusterState.orders, pkg);
-  if (backOff !== null)
+  if (backOff !== null) {
     avoided.push({
       cause: 'move-backs-off',
       package: name,
       ...endOf({ until: now + backOff.leftMs, times: backOff.times }, now),
     });
+  }
   if (hasStoppedMoving(snapshot, pkg)) avoided.push({ cause: 'move-did-not-help', package: name, ends: 'reset' });
   if (pkg.failback !== 'automatic') return avoided;
   for (const node of pkg.nodes) {

@@ -84,10 +84,11 @@ function predictForPackage(
   const stopped = isByHand ? null : whyMoveLimitForbidsFailover(snapshot, overrides, pkg, 'node-lost');
   if (stopped !== null) return { ok: false, blockers: [stopped] };
   const stuck = dependsOn.find((other) => left[other] === undefined);
-  if (stuck !== undefined)
+  if (stuck !== undefined) {
     return found[stuck] === undefined
       ? null
       : { ok: false, blockers: [{ code: 'dependency-not-ready', package: stuck }] };
+  }
   const allowed = others.filter((node) => dependsOn.every((other) => left[other]!.node === node));
   // The rehearsal has no operator, so it does not start a package with `failover: manual`, nor one that depends on it.
   const rehearsed = isByHand || !dependsOn.every((it) => runsElsewhere(loss, it)) ? undefined : loss.rehearsed;
@@ -99,12 +100,13 @@ function predictForPackage(
   };
   const whyNot = (node: string): Reason | null => findBlocker(context, node, { byOperator: isByHand });
   const to = rehearsed ? runsElsewhere(loss, name) : chooseStandby(context, allowed, isByHand);
-  if (to === null)
+  if (to === null) {
     return explainLackOfStandby(
       pkg,
       allowed.flatMap((node) => whyNot(node) ?? []),
       left,
     );
+  }
   // With `failover: manual`, the package is meant to wait for an operator.
   if (needsOperator && isByHand) return null;
   // The rehearsal has made room, so only the node's own state can be a drawback.
@@ -116,8 +118,9 @@ function predictForPackage(
   if (needsOperator) return { ok: false, blockers: [{ code: 'no-fencing', node: from }, ...drawbacks] };
   // A failover still tries the node, because a lookup that was merely slow also counts as missing.
   const missing = findMissingPrerequisite(snapshot, pkg, to);
-  if (missing !== null)
+  if (missing !== null) {
     return { ok: false, blockers: [...drawbacks.filter(({ code }) => code !== missing.code), missing] };
+  }
   left[name] = { node: to, state: 'run' };
   // A node starts a package only after it has stored the placement.
   return { ok: !snapshot.nodes[to]?.failedTests?.includes('disk'), blockers: drawbacks };

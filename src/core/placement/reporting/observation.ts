@@ -68,8 +68,9 @@ export function reportedPackageState({ nodes, clusterState }: Reports, name: str
     move.is !== 'none' &&
     nodes[move.source.node]?.health === 'alive' &&
     nodes[move.source.node]!.jobs[name]?.state === 'running'
-  )
+  ) {
     return { state: 'running', node: move.source.node, epoch: formatStateVersion(move.source.epoch) };
+  }
   if (isServedThroughRelay({ nodes, clusterState }, name)) return { state: 'running', node, epoch };
   // This node's cluster state is out of date if the coordinator does not hear it.
   for (const other in nodes) {
@@ -80,8 +81,9 @@ export function reportedPackageState({ nodes, clusterState }: Reports, name: str
       placement &&
       nodes[other]!.health === 'alive' &&
       compareVersions(its, placement.epoch) > 0
-    )
+    ) {
       return { state, node: other, epoch: formatStateVersion(its) };
+    }
   }
   if (findIncompleteStop({ nodes, clusterState }, name) !== null) return { state: 'unclean', node, epoch };
   if (isDisabledByFailure({ clusterState }, name)) return { state: 'failed', node, epoch };
@@ -89,8 +91,9 @@ export function reportedPackageState({ nodes, clusterState }: Reports, name: str
   const answers = there?.health === 'alive' || there?.health === 'suspect';
   if (node === null || !answers) return { state: 'halted', node, epoch };
   const job = there.jobs[name];
-  if (job?.held === false && failureInCurrentPlacement({ nodes, clusterState }, name))
+  if (job?.held === false && failureInCurrentPlacement({ nodes, clusterState }, name)) {
     return { state: 'failed', node, epoch };
+  }
   if (placement!.state === 'halt') return { state: job?.held === true ? 'halting' : 'halted', node, epoch };
   if (job === undefined || job.state === 'halted') return { state: 'starting', node, epoch };
   return { state: stateOf(job.state), node, epoch };

@@ -75,12 +75,14 @@ function requestsThatLiftRestrictions(
 ): ClusterRequest[] {
   const requests: ClusterRequest[] = [];
   if (overrides.clusterHalted || isPlacementFrozen(overrides)) requests.push({ ask: 'cluster-run' });
-  for (const { name } of dependencyGroup(packages, pkg))
+  for (const { name } of dependencyGroup(packages, pkg)) {
     if (overrides.locks?.[`package ${name}`]) requests.push({ ask: 'package-unlock', package: name });
+  }
   for (const node of [...pkg.nodes].reverse()) {
     if (overrides.locks?.[`node ${node}`]) requests.push({ ask: 'node-unlock', node });
-    if (overrides.haltedNodes.includes(node) && !overrides.removedNodes.includes(node))
+    if (overrides.haltedNodes.includes(node) && !overrides.removedNodes.includes(node)) {
       requests.push({ ask: 'node-run', node });
+    }
   }
   if (overrides.packages[pkg.name]?.enabled === false) requests.push({ ask: 'package-enable', package: pkg.name });
   return [...requests, { ask: 'package-reset-failed', package: pkg.name }];

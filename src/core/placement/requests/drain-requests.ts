@@ -15,8 +15,9 @@ export function placementsEndingDrains(snapshot: ClusterSnapshot, held: Readonly
       if (answer !== null || !('endDrain' in request) || request.endDrain !== true) return false;
       return request.ask === 'package-move' ? request.package === name : [node, giver.node].includes(request.node);
     });
-    if (isRequested && isRunningOnNode(snapshot, name, node))
+    if (isRequested && isRunningOnNode(snapshot, name, node)) {
       change[name] = { node, state: 'run', giver: { ...giver, relay: 'halt' } };
+    }
   }
   return change;
 }

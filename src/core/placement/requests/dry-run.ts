@@ -71,8 +71,9 @@ export function packageStopsAndStartsInPlan(
     const halt = { moving: moving(from), warm: warm(snapshot.clusterState.orders, overrides) };
     const start = { moving: moving(to), warm: warm(overrides, snapshot.clusterState.orders) };
     const drains = pkg.drainMs !== undefined && from !== null && to !== null && snapshot.canRelay(pkg, [from, to]);
-    if (to !== from || halt.warm.length + start.warm.length > 0)
+    if (to !== from || halt.warm.length + start.warm.length > 0) {
       ways[name] = { halt, start, ...(drains && { drains }) };
+    }
   }
   const hasPrograms = snapshot.packages.some(({ name, resources }) => name in ways && resources.some(isProgram));
   const isAskedFor = ask === 'package-halt' || ask === 'cluster-halt';

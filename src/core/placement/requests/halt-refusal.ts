@@ -19,8 +19,9 @@ export function whyNodeHaltIsRefused(snapshot: ClusterSnapshot, node: string): s
     const reasons = pkg.nodes
       .filter((other) => other !== node && !isNodeOutOfService(overrides, other))
       .map((other) => whyNotReady(snapshot, group, other));
-    if (reasons.length > 0 && reasons.every((reason) => reason !== null))
+    if (reasons.length > 0 && reasons.every((reason) => reason !== null)) {
       return `no other node is ready to take over ${pkg.name}: ${describeReasons(snapshot, reasons)}. To take ${node} out of service anyway, add --force`;
+    }
   }
   return null;
 }

@@ -24,17 +24,19 @@ export function planLock(
   { owner, reason, forMs, adopts }: LockParameters & { adopts?: string[] },
 ): PlanningResult {
   const { orders: overrides, placements } = snapshot.clusterState;
-  if ((overrides.locks?.[key]?.owner ?? owner) !== owner)
+  if ((overrides.locks?.[key]?.owner ?? owner) !== owner) {
     return { code: 'locked', refused: unlockText(snapshot, key)! };
+  }
   const [what, name] = key.split(' ') as [string, string];
   const isDown = what === 'package' && placements[name]?.state !== 'run';
   const lock = { owner, reason, ...(isDown && { isDown }), ...(adopts && { adopts }) };
   const next = withLock(overrides, key, withLockDuration(snapshot, lock, forMs));
-  if (!areLocksWithinSizeLimit(next))
+  if (!areLocksWithinSizeLimit(next)) {
     return {
       code: 'failed',
       refused: 'the cluster state has no room for more locks. Remove some locks, or use shorter reasons',
     };
+  }
   return planned(
     next,
     `${snapshot.wording.reason(findLock(next, key)!)}${isDown ? '. The package is not running, and will not start while it is locked' : ''}`,
@@ -96,11 +98,12 @@ export function lockOrMaintenanceRefusal(
     return refused === undefined ? null : { code: 'locked', refused };
   }
   const { ask } = task.request;
-  if (!IN_MAINTENANCE.includes(ask))
+  if (!IN_MAINTENANCE.includes(ask)) {
     return {
       code: 'maintenance',
       refused: 'the cluster is in maintenance mode. To end maintenance mode, run: baton cluster run',
     };
+  }
   // Refuse to end maintenance while an owner is offline. It may be serving correctly without its daemon, and must not
   // be fenced for that.
   const away = overrides.kept!.nodes.find(

@@ -207,11 +207,12 @@ function whyNodeCannotBeRemoved(
 ): string | null {
   const { health } = nodes[node]!;
   const halt = `baton node halt ${node}`;
-  if (!overrides.haltedNodes.includes(node) && !overrides.removedNodes.includes(node))
+  if (!overrides.haltedNodes.includes(node) && !overrides.removedNodes.includes(node)) {
     return (
       `${wording.reason({ code: 'node-health', node, health })} and has not been taken out of service. First run "${halt}", then remove the node, and stop batond on it last. ` +
       `If you stop batond earlier, the other nodes may lose their quorum`
     );
+  }
   const others = Object.keys(nodes).filter((name) => name !== node && !overrides.removedNodes.includes(name));
   if (others.some((name) => nodes[name]!.health === 'alive')) return null;
   return `${node} cannot be removed, because no other node is online. To stop all packages, run: baton cluster halt`;
@@ -220,11 +221,12 @@ function whyNodeCannotBeRemoved(
 function planConfirmFenced(snapshot: ClusterSnapshot, node: string): PlanningResult {
   const { orders: overrides, fences } = snapshot.clusterState;
   const { health } = snapshot.nodes[node]!;
-  if (isNodePresent(snapshot, node))
+  if (isNodePresent(snapshot, node)) {
     return {
       code: 'wrong-state',
       refused: `${node} is not powered off: ${health === 'alive' ? 'it is online' : 'it sent a heartbeat a moment ago'}`,
     };
+  }
   // Even if the node is already fenced, record the operator's confirmation that it is off when exclusive storage or
   // maintenance mode is involved. Fencing that only closed switch ports is not enough for storage, and neither is a
   // confirmation given to an earlier coordinator.
@@ -239,11 +241,12 @@ function planUnfence(snapshot: ClusterSnapshot, node: string): PlanningResult {
   const { orders: overrides, placements } = snapshot.clusterState;
   const { health } = snapshot.nodes[node]!;
   const placed = packageNamesPlacedOn(placements, node);
-  if (health !== 'alive' && placed.length > 0)
+  if (health !== 'alive' && placed.length > 0) {
     return {
       code: 'wrong-state',
       refused: `${node} stays fenced, because it is not online and may still be running ${placed.join(', ')}. To take its packages away from it first, run: baton node halt ${node}`,
     };
+  }
   return { plan: { overrides, targets: {}, text: `${node} is unfenced`, fence: { does: 'open', node } } };
 }
 
@@ -254,8 +257,9 @@ function describePackageOutcomes(snapshot: ClusterSnapshot, overrides: OperatorO
   const { verdicts } = decidePlacements(snapshot, overrides);
   const lines = names.map((name) => {
     const verdict = verdicts[name];
-    if (verdict?.to === 'node')
+    if (verdict?.to === 'node') {
       return verdict.node === node ? `${name} stays on ${node}` : `${name} moves to ${verdict.node}`;
+    }
     return `${name} is down (${verdict ? describeReasons(snapshot, verdict.why) : 'unknown'})`;
   });
   return lines.join(', ');
@@ -302,8 +306,9 @@ function whyForbidden(
 ): string | null {
   const { name, failover, nodes } = candidate;
   if (overrides.clusterHalted) return 'the cluster is stopped. To start it, run: baton cluster run';
-  if (failover === 'never' && to !== undefined && to !== nodes[0])
+  if (failover === 'never' && to !== undefined && to !== nodes[0]) {
     return `${name} is configured with "failover: never", so it can run only on ${nodes[0]!}`;
+  }
   return null;
 }
 
@@ -331,16 +336,19 @@ function start(snapshot: ClusterSnapshot, name: string, to: string | undefined):
         ? candidate.nodes.slice(0, 1)
         : startOrder(candidate, here);
   const bound = dependencyNode(placements, candidate);
-  if (bound?.node === null && to === undefined && mayMoveAutomatically(candidate, next))
+  if (bound?.node === null && to === undefined && mayMoveAutomatically(candidate, next)) {
     return { plan: { overrides: next, targets: {}, text: `${name} will start as soon as possible: ${bound.why}` } };
+  }
   const nodes = bound === null ? asked : asked.filter((node) => node === bound.node);
-  if (bound !== null && nodes.length === 0)
+  if (bound !== null && nodes.length === 0) {
     return { code: 'no-destination', refused: `no node can start ${name}: ${bound.why}` };
+  }
   const chosen = chooseBestNode({ snapshot, overrides: next, placements, candidate }, nodes, { byOperator: true });
   if (chosen.node === null) {
     const evictions = to === undefined ? evictionsToMakeRoomForPackage(snapshot, next, candidate) : null;
-    if (evictions === null)
+    if (evictions === null) {
       return { code: 'no-destination', refused: `no node can start ${name}: ${describeReasons(snapshot, chosen.why)}` };
+    }
     const gone = Object.entries(evictions).map(([second, first]) =>
       first.to === null ? `${second} has stopped` : `${second} has moved from ${first.from} to ${first.to}`,
     );
@@ -366,8 +374,9 @@ function dependencyNode(
   const nodes = dependsOn.map((other) => (placements[other]?.state === 'run' ? placements[other].node : null));
   if (nodes.length === 0) return null;
   const at = nodes.findIndex((node) => node === null || node !== nodes[0]);
-  if (at === -1)
+  if (at === -1) {
     return { node: nodes[0]!, why: `${name} depends on ${dependsOn.join(', ')}, which runs on ${nodes[0]!}` };
+  }
   const why =
     nodes[at] === null
       ? `${dependsOn[at]!}, which is not running`
@@ -394,8 +403,9 @@ function move(
   // The request may have been resent to a new coordinator after the previous one already began or completed the move.
   const before = task.at[name];
   if (here !== null && (to === here || (to === undefined && before !== undefined && before !== here))) {
-    if (endDrain && drainingNodeOf(placements[name]) !== null && isRunningOnNode(snapshot, name, here))
+    if (endDrain && drainingNodeOf(placements[name]) !== null && isRunningOnNode(snapshot, name, here)) {
       return { plan: { overrides, targets: {}, text: `${name} is running on ${here}, and its drain is ended` } };
+    }
     if (isRunningOnNode(snapshot, name, here)) {
       const done = `${name} is ${to === here ? 'already' : 'now'} running on ${here}`;
       if (to !== here || !mayFailBack(snapshot, candidate, here)) return { done };
@@ -403,8 +413,9 @@ function move(
       return { plan: { overrides: chosen, targets: {}, text: `${done}, and will not fail back from there` } };
     }
     const targets = { [name]: { to: here, from: before ?? here } };
-    if (placements[name]!.state === 'run' && isNodePresent(snapshot, here))
+    if (placements[name]!.state === 'run' && isNodePresent(snapshot, here)) {
       return { plan: { overrides, targets, text: describeMoves(targets) } };
+    }
     if (to === here && overrides.packages[name]?.halted !== true) {
       const started = start(snapshot, name, to);
       if ('refused' in started) return started;
@@ -507,11 +518,12 @@ function dependsOn(snapshot: ClusterSnapshot, first: Package, second: Package): 
 }
 
 function takeover(snapshot: ClusterSnapshot, node: string, here: string): PlanningResult {
-  if (node === here)
+  if (node === here) {
     return {
       code: 'invalid-request',
       refused: `${node} is this node. To move its packages to other nodes, run: baton surrender`,
     };
+  }
   const moved = packagesOn(snapshot, node);
   if (moved.length === 0) return { done: `${node} is not running any packages` };
   return planMoves(snapshot, moved, here);

@@ -27,8 +27,9 @@ export function unmetRequestConditions(
     case 'node-fenced':
       // In maintenance mode, the request is complete only once the cluster state records the node as fenced, because
       // ending maintenance depends on that record.
-      if (kept && snapshot.clusterState.fences?.[request.node]?.state !== 'done')
+      if (kept && snapshot.clusterState.fences?.[request.node]?.state !== 'done') {
         return [`${request.node} is not marked as fenced yet`];
+      }
       return notStartedYet(snapshot, awaits);
     case 'node-run':
     case 'package-enable':

@@ -146,9 +146,11 @@ export function planNewOperatorTasks(context: PlacementStageContext, snapshot: C
       refused === null
         ? planRequest({ ...snapshot, clusterState }, task)
         : ({ code: 'unknown-name', refused } as const);
-    if ('refused' in planned) finish(context, task, { ok: false, code: planned.code, text: planned.refused });
-    else if ('done' in planned) finish(context, task, { ok: true, text: planned.done });
-    else if (task.request.dryRun === true) {
+    if ('refused' in planned) {
+      finish(context, task, { ok: false, code: planned.code, text: planned.refused });
+    } else if ('done' in planned) {
+      finish(context, task, { ok: true, text: planned.done });
+    } else if (task.request.dryRun === true) {
       const { text, targets } = planned.plan;
       finish(context, task, {
         ok: true,
@@ -203,14 +205,17 @@ export function answerFinishedOperatorTasks(context: PlacementStageContext, snap
     }
     const lost = uncleanAmong(snapshot, task) ?? lostTarget(snapshot, task);
     const locked = lockedMeanwhile(context, snapshot, task);
-    if (lost !== null) finish(context, task, { ok: false, code: 'failed', text: lost });
-    else if (locked !== null) finish(context, task, { ok: false, code: locked.code, text: locked.refused });
-    else if (context.now - task.since >= taskTimeoutMs(context, task))
+    if (lost !== null) {
+      finish(context, task, { ok: false, code: 'failed', text: lost });
+    } else if (locked !== null) {
+      finish(context, task, { ok: false, code: locked.code, text: locked.refused });
+    } else if (context.now - task.since >= taskTimeoutMs(context, task)) {
       finish(context, task, {
         ok: false,
         code: 'timeout',
         text: `the command did not complete within ${taskTimeoutMs(context, task) / 1000} s: ${open.join('; ')}`,
       });
+    }
   }
 }
 
@@ -224,13 +229,15 @@ function answerOnceVerified(
   task.arrivedAt ??= now;
   const { isComplete, failures, warnings } = verifyMoves(snapshot, task);
   if (!isComplete && now - task.arrivedAt < verificationTimeoutMs(env.cluster.packages, task.request)) return;
-  if (failures.length > 0) finish(context, task, { ok: false, code: 'failed', text: failures.join('\n') });
-  else
+  if (failures.length > 0) {
+    finish(context, task, { ok: false, code: 'failed', text: failures.join('\n') });
+  } else {
     finish(context, task, {
       ok: true,
       text: [doneText(task), ...describeUnrelayedMoves(context, task), ...warnings].join('\n'),
       data: { targets: task.targets },
     });
+  }
 }
 
 /** Lets the task's packages move again. After their arrival, a requested node belongs to a later task. */
@@ -284,8 +291,9 @@ function lostTarget(snapshot: ClusterSnapshot, { targets }: OperatorRequestTask)
 /** Returns the time at which the first stored answer expires, or `FAR_FUTURE` if there is none. */
 export function nextStoredTaskAnswerExpiry({ tasks }: PlacementStageContext['state']): Ms {
   let at = FAR_FUTURE;
-  for (const key in tasks)
+  for (const key in tasks) {
     if (tasks[key]!.answer !== null) at = Math.min(at, tasks[key]!.answeredAt + ANSWER_RETENTION_MS);
+  }
   return at;
 }
 
@@ -295,14 +303,16 @@ export function expireTasks(context: PlacementStageContext): void {
   for (const [key, task] of Object.entries(state.tasks)) {
     const extraMs =
       task.arrivedAt === undefined ? 0 : verificationTimeoutMs(context.env.cluster.packages, task.request);
-    if (task.answer !== null && now - task.answeredAt >= ANSWER_RETENTION_MS) delete state.tasks[key];
-    else if (task.answer === null && now - task.since >= taskTimeoutMs(context, task) + extraMs + 500)
+    if (task.answer !== null && now - task.answeredAt >= ANSWER_RETENTION_MS) {
+      delete state.tasks[key];
+    } else if (task.answer === null && now - task.since >= taskTimeoutMs(context, task) + extraMs + 500) {
       finish(context, task, {
         ok: false,
         code: 'no-quorum',
         text: 'the cluster state could not be updated in time, so the cluster may have lost its quorum. Run: baton status',
         why: 'no-quorum',
       });
+    }
   }
 }
 
@@ -320,8 +330,9 @@ function finish(context: PlacementStageContext, task: OperatorRequestTask, answe
       evidence: { ...evidence, ...authorOf(task.request) },
     });
   }
-  for (const [key, known] of Object.entries(context.state.tasks))
+  for (const [key, known] of Object.entries(context.state.tasks)) {
     if (known === task) sendTaskResponse(context, key, task);
+  }
 }
 
 function aboutOf({ request }: OperatorRequestTask): { package?: string; peer?: string } {

@@ -17,7 +17,8 @@ export function announceAfterPortChange(context: TakeoverContext, { nic, bond, p
   if (before === active) return;
   for (const { net, nicConfig } of Object.values(state.nets).filter((it) => it.active === nic)) {
     const virtual = runningAddressesOnNet(context, net).map(({ prefix }) => prefix.address);
-    for (const address of [...virtual, ...nicConfig.addresses.map(({ local }) => local)])
+    for (const address of [...virtual, ...nicConfig.addresses.map(({ local }) => local)]) {
       startAnnouncementBurst(state.announcer, now, { net, nic, address, cause: 'port' });
+    }
   }
 }

@@ -49,10 +49,12 @@ export function checkForAddressConflict(context: TakeoverContext, nic: string, c
   if (
     env.jobs[floating.package]?.state !== 'running' ||
     packageEpochIfAllowedToServe(context, floating.package) === null
-  )
+  ) {
     return;
-  if (!isOwnMac(context, claim.mac) || isDuplicateOfOurMac(context, floating, claim, nic))
+  }
+  if (!isOwnMac(context, claim.mac) || isDuplicateOfOurMac(context, floating, claim, nic)) {
     defendAddress(context, floating, claim.mac, nic);
+  }
 }
 
 /**
@@ -93,7 +95,7 @@ export function defendAddress(context: TakeoverContext, floating: FloatingAddres
   state.floating.conflictsDueAt = Math.min(state.floating.conflictsDueAt ?? Infinity, dueAt);
   evaluateBy(state.floating, dueAt);
   const about = { net, nic, address, package: floating.package, evidence: { mac } };
-  if (peer === null)
+  if (peer === null) {
     raiseTakeoverAlarm(context, `conflict ${id}`, 'address-conflict', {
       kind: isOwnMac(context, mac) ? 'own-mac' : 'virtual-ip',
       package: floating.package,
@@ -101,6 +103,7 @@ export function defendAddress(context: TakeoverContext, floating: FloatingAddres
       net,
       mac,
     });
+  }
   if (isDue || isNew) {
     if (peer === null) logEvent(context, { event: 'address-conflict', cause: 'stranger', ...about });
     else logEvent(context, { event: 'rival', cause: 'other-node', peer, ...about });
@@ -125,8 +128,9 @@ export function reannounceAfterConflictEnds(context: TakeoverContext): void {
   const { rivals } = context.state.floating;
   for (const [id, conflict] of Object.entries(rivals)) {
     if (context.now < deadlineOf(conflict)) continue;
-    if (conflict.lastWordDue !== null && context.now >= conflict.lastWordDue)
+    if (conflict.lastWordDue !== null && context.now >= conflict.lastWordDue) {
       sendFinalAnnouncement(context, id, conflict);
+    }
     if (context.now < conflict.lastAt + REPAIR_BACK_OFF_RESET_MS) continue;
     delete rivals[id];
     clearTakeoverAlarm(context, `conflict ${id}`);

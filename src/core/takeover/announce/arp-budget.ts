@@ -17,9 +17,11 @@ export function countArpFrames(state: AnnouncerState, nic: string, now: Ms, coun
 
 /** Counts the ARP frames among the actions of the earlier stages. */
 export function countArpActions(state: AnnouncerState, actions: readonly Action[], now: Ms): void {
-  for (const action of actions)
-    if (action.kind === 'send-frame' && readEtherType(action.bytes) === ETHERTYPE_ARP)
+  for (const action of actions) {
+    if (action.kind === 'send-frame' && readEtherType(action.bytes) === ETHERTYPE_ARP) {
       countArpFrames(state, action.nic, now);
+    }
+  }
 }
 
 /** Returns the time from which the NIC has room for that many more ARP frames. */

@@ -125,8 +125,9 @@ export class BurstScheduler {
   }
 
   #firstDue({ due, later }: NetQueues, now: Ms): AnnouncementBurst | undefined {
-    for (let next = this.#peekActive(later); next !== undefined && next.dueAt <= now; next = this.#peekActive(later))
+    for (let next = this.#peekActive(later); next !== undefined && next.dueAt <= now; next = this.#peekActive(later)) {
       due.add(later.pop()!);
+    }
     return this.#peekActive(due);
   }
 

@@ -41,8 +41,9 @@ export function refreshAnnouncements(context: TakeoverContext): void {
     const floating = running[known.next % running.length];
     const nic = activeNicForNet(context, net);
     // Rule O11: a node that may be deaf must not attract the clients of its peer.
-    if (floating && nic !== null && context.peers.isolation?.()?.degree !== ISOLATION.noFrames)
+    if (floating && nic !== null && context.peers.isolation?.()?.degree !== ISOLATION.noFrames) {
       announceOnce(state.announcer, now, { net, nic, address: floating.prefix.address, cause: 'refresh' });
+    }
     refresh[net] = {
       dueAt: Math.max(known.dueAt + pauseMs, now + pauseMs / 2),
       next: (known.next + 1) % running.length,
@@ -58,9 +59,11 @@ export function announceUnreachablePackages(
   const { repeatedAt = NEVER } = state.announcer;
   for (const { net } of env.self.nets) {
     const nic = activeNicForNet(context, net);
-    for (const { prefix, package: name } of runningAddressesOnNet(context, net))
-      if (nic !== null && (packages[name]?.announcedAt ?? NEVER) > repeatedAt)
+    for (const { prefix, package: name } of runningAddressesOnNet(context, net)) {
+      if (nic !== null && (packages[name]?.announcedAt ?? NEVER) > repeatedAt) {
         startAnnouncementBurst(state.announcer, now, { net, nic, address: prefix.address, cause: 'probe-failed' });
+      }
+    }
   }
   state.announcer.repeatedAt = announcedAt;
   state.dueAt = now;

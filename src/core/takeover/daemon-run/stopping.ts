@@ -94,8 +94,9 @@ function failBackToPrimaries(context: TakeoverContext, stopping: DaemonShutdownP
     const net = state.nets[own.net];
     if (!net) continue;
     const primary = env.host[own.primary];
-    if (isNetBusy(net)) waiting = true;
-    else if (
+    if (isNetBusy(net)) {
+      waiting = true;
+    } else if (
       net.active !== own.primary &&
       primary &&
       !stopping.asked.includes(net.net) &&
@@ -152,12 +153,13 @@ function releaseUnnamedNics(context: TakeoverContext): void {
   const { env, state } = context;
   const unnamed = state.ownedResources.settings.filter(({ nic }) => !hasConfiguredNic(env.self, nic));
   forgetSysctlChanges(state, (record) => unnamed.includes(record));
-  for (const record of unnamed)
+  for (const record of unnamed) {
     requestKernelChange(
       context,
       { for: 'leftovers', of: 'unnamed-nics' },
       { steps: [sysctlStep(record, record.original)] },
     );
+  }
 }
 
 /** Returns the steps that remove the owned resources from the NICs on which baton no longer needs anything. */
@@ -187,12 +189,14 @@ export function handleStopCleanupResult(
   const { env, state, now } = context;
   const { stopping } = state;
   if (stopping === null) return;
-  if (failure !== null) logEvent(context, { event: 'settings', cause: 'not-put-back', evidence: { failure } });
-  else {
+  if (failure !== null) {
+    logEvent(context, { event: 'settings', cause: 'not-put-back', evidence: { failure } });
+  } else {
     recordKernelSteps(state, steps, primaryNicNames(env.self));
     forgetSysctlChanges(state, ({ nic }) => free.includes(nic));
-    if (settings.length > 0)
+    if (settings.length > 0) {
       logEvent(context, { event: 'settings', cause: 'put-back', evidence: describeRestored(settings) });
+    }
   }
   stopping.phase = 'announcing';
   stopping.exitAt = Math.max(stopping.exitAt, now);

@@ -49,8 +49,9 @@ export function notePackagesServedByPeer(
   claims: FirstClaimsState,
   jobs: Readonly<Record<string, { state: string }>>,
 ): void {
-  for (const name in jobs)
+  for (const name in jobs) {
     if (jobs[name]!.state === 'starting' || jobs[name]!.state === 'running') claims.served[name] = true;
+  }
 }
 
 /** Rule O8: a forced start may displace a sole voter whose kernel still answers, so every package is probed again. */
@@ -133,8 +134,9 @@ export function advanceFirstClaims(context: TakeoverContext): void {
   const overrides = servingPermission.document?.orders;
   claims.isAllServed = true;
   claims.waiting = [];
-  for (const name of Object.keys({ ...claims.probes, ...claims.inherited }))
+  for (const name of Object.keys({ ...claims.probes, ...claims.inherited })) {
     if (!(name in env.jobs)) forgetPackage(context, claims, name);
+  }
   for (const [name, job] of Object.entries(env.jobs)) {
     if (job.state !== 'halted' || state.floating.adopting.includes(name)) claims.served[name] = true;
     // Other software may take the addresses of a package that an operator has stopped.
@@ -144,12 +146,15 @@ export function advanceFirstClaims(context: TakeoverContext): void {
     const doubt = claimDoubt(context, claims, name);
     if (doubt === 'none' && isSettled) continue;
     claims.isAllServed &&= name in claims.served;
-    if (name in claims.inherited || servingPermission.document?.placements[name]?.state === 'run')
+    if (name in claims.inherited || servingPermission.document?.placements[name]?.state === 'run') {
       claims.waiting.push(name);
+    }
     if (canProbeResolve(context, doubt) && shouldProbe(context, claims, name)) {
       claims.probes[name] ??= { dueAt: firstProbeAt(context, claims, name, doubt), silentRounds: 0, answeredRounds: 0 };
       advanceProbe(context, claims, name);
-    } else delete claims.probes[name];
+    } else {
+      delete claims.probes[name];
+    }
     reportOtherOwner(context, claims, name);
     if (claims.probes[name]?.isSlowed) job.isBusy = true;
     else if (job.isBusy && !(name in state.programs)) delete job.isBusy;

@@ -34,8 +34,9 @@ export function removeFormerFloatingAddresses(context: TakeoverContext): void {
   );
   const { places, addresses } = state.former;
   for (const nic of places.filter((place) => !mine.includes(place))) {
-    if (isMacvlanName(nic)) steps.push({ do: 'delete-macvlan', nic });
-    else
+    if (isMacvlanName(nic)) {
+      steps.push({ do: 'delete-macvlan', nic });
+    } else {
       steps.push(
         ...addresses.map((text): KernelNetworkChange => ({
           do: 'delete-address',
@@ -43,6 +44,7 @@ export function removeFormerFloatingAddresses(context: TakeoverContext): void {
           address: parseAddressWithPrefix(text),
         })),
       );
+    }
   }
   if (steps.length === 0) return forgetFormerAddresses(context);
   const nics = [...new Set(steps.flatMap((step) => ('nic' in step ? step.nic : [])))];

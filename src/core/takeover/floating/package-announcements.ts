@@ -32,8 +32,9 @@ export function announceNewAddresses(context: TakeoverContext, addresses: readon
     if (
       !areAddressesInPlace(context, [floating]) ||
       (usesGate(env.cluster) && !isGateOpenFor(state.floating.gate, now, [address]))
-    )
+    ) {
       return true;
+    }
     startAnnouncementBurst(state.announcer, now, {
       net: floating.net,
       nic: activeNicForNet(context, floating.net)!,
@@ -58,8 +59,9 @@ export function reannounceWhenNicsUp(context: TakeoverContext): void {
     if (
       !job.isUntold ||
       !floatingAddressesOfPackage(cluster, name).every(({ net }) => isUp(activeNicForNet(context, net)))
-    )
+    ) {
       continue;
+    }
     delete job.isUntold;
     if (job.state === 'running') announcePackage(context, name, 'takeover');
   }

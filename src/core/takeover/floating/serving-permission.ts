@@ -72,8 +72,9 @@ export function isMonitoringSuspended(context: TakeoverContext, name: string): b
   if (
     servingPermission.document?.orders.locks?.[`package ${name}`] === undefined ||
     packageEpochIfAllowedToServe(context, name) === null
-  )
+  ) {
     return false;
+  }
   // Let a start or restart that is in progress finish first.
   const course = state.programs[name]!;
   const stack = programStartRunsOldestFirst(course);

@@ -50,8 +50,9 @@ export function wasLostWithLink(
 
 /** Records that the NIC has lost its link. */
 export function recordLinkLoss({ state: { floating } }: TakeoverContext, nic: string): void {
-  if (floating.nicsWithoutLink?.includes(nic) !== true)
+  if (floating.nicsWithoutLink?.includes(nic) !== true) {
     floating.nicsWithoutLink = [...(floating.nicsWithoutLink ?? []), nic];
+  }
 }
 
 /** Clears the tampering records and alarms of the addresses that have been left alone for long enough. */

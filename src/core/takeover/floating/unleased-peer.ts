@@ -20,8 +20,9 @@ export function yieldToUnleasedPeer(context: TakeoverContext, nic: string, claim
   const { firstClaims } = state.floating;
   const floating = findFloatingAddressOn(env, nic, claim.address);
   // This node serves without a lease only while it hears nothing from the peer's daemon, which would also announce.
-  if (servingPermission.unleased !== 'on' || !claim.answers || claim.gratuitous || !peers.mayServeUnleased())
+  if (servingPermission.unleased !== 'on' || !claim.answers || claim.gratuitous || !peers.mayServeUnleased()) {
     return false;
+  }
   // Rule O11: the peer may merely be returning from an isolation, so a node that has reached a target stays.
   const hasReachedTarget = (peers.isolation?.()?.degree ?? ISOLATION.noTarget) < ISOLATION.noTarget;
   if (hasReachedTarget && state.floating.reclaim?.announceAt == null) return false;
@@ -38,8 +39,9 @@ export function yieldToUnleasedPeer(context: TakeoverContext, nic: string, claim
     answer,
     ...(claim.mac !== floating.mac && { macs: { [floating.id]: claim.mac } }),
   };
-  for (const { net, prefix } of floatingAddressesOfPackage(env.cluster, floating.package))
+  for (const { net, prefix } of floatingAddressesOfPackage(env.cluster, floating.package)) {
     cancelAnnouncements(state.announcer, net, prefix.address);
+  }
   setJobState(context, floating.package, 'suspended', 'rival');
   evaluateBy(state.floating, now);
   return true;

@@ -35,9 +35,10 @@ export function trackLinkStates({ env, state, now }: TakeoverContext, nics: read
       (state.linksUp ??= {})[nic] = ifindex;
       delete state.linksDue?.[nic];
       hasChanged = true;
-    } else
+    } else {
       (state.linksDue ??= {})[nic] ??=
         now + (primaryNicNames(env.self).includes(nic) ? PRIMARY_DELAY_MS : STANDBY_DELAY_MS);
+    }
   }
   return hasChanged;
 }
@@ -55,8 +56,9 @@ export function setLinksUp(context: TakeoverContext): void {
       onlyMonitors(env) ||
       describePortMembership(observed) !== null ||
       state.stopping !== null
-    )
+    ) {
       continue;
+    }
     (state.linksUp ??= {})[nic] = observed.ifindex;
     requestKernelChange(context, { for: 'link', nic }, { steps: [{ do: 'set-link', nic, up: true }] });
   }

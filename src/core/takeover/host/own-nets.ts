@@ -16,8 +16,9 @@ export const primaryAndStandbyNics = memoizeByObject((own: NodeNet): readonly st
 ]);
 const netsByNic = memoizeByObject(({ nets }: ClusterNode) => {
   const byNic = new Map<string, NodeNet[]>();
-  for (const own of nets)
+  for (const own of nets) {
     for (const nic of primaryAndStandbyNics(own)) byNic.set(nic, [...(byNic.get(nic) ?? []), own]);
+  }
   return byNic;
 });
 

@@ -178,8 +178,9 @@ type Asking = NonNullable<MacReachabilityTest['asking']>;
 
 function advanceAttempt(context: TakeoverContext, name: string, test: MacReachabilityTest, asking: Asking): void {
   const { now } = context;
-  if (asking.deafTo.length > 0 && asking.deafTo.length === asking.asked.length)
+  if (asking.deafTo.length > 0 && asking.deafTo.length === asking.asked.length) {
     return refuse(context, name, test, asking);
+  }
   if (now >= asking.since + ANSWER_WITHIN) {
     if (asking.deafTo.length > 0 || test.of === 'follow') return refuse(context, name, test, asking);
     test.asking = null;

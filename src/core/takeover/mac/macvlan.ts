@@ -88,9 +88,11 @@ export function reconcileMacvlans(context: TakeoverContext, wanted: ReadonlySet<
     // Wait for a macvlan that was created but has not been observed yet.
     const isAwaited = observed === undefined ? known.fresh : spec.name in env.moving;
     const isDue = isThere ? known.settled !== observed.ifindex : !isAwaited;
-    if (state.stopping === null && isDue) requestChange(context, spec, preparationSteps(spec, below, observed));
-    else if (observed?.admin === true && !wanted.has(spec.name) && !isMacvlanInUse(context, spec.name))
+    if (state.stopping === null && isDue) {
+      requestChange(context, spec, preparationSteps(spec, below, observed));
+    } else if (observed?.admin === true && !wanted.has(spec.name) && !isMacvlanInUse(context, spec.name)) {
       requestChange(context, spec, [{ do: 'set-link', nic: spec.name, up: false }]);
+    }
   }
 }
 
@@ -110,12 +112,14 @@ function preparationSteps(
   observed: NicObservation | undefined,
 ): KernelNetworkChange[] {
   const steps: KernelNetworkChange[] = [];
-  if (observed !== undefined && (observed.mac !== mac || observed.below !== nic))
+  if (observed !== undefined && (observed.mac !== mac || observed.below !== nic)) {
     steps.push({ do: 'delete-macvlan', nic: name });
+  }
   steps.push({ do: 'add-macvlan', nic: name, below: nic, mac, alias: macvlanAlias(nic, mac) });
   const hasV6 = below.settings['ipv6/conf/{nic}/disable_ipv6'] !== undefined;
-  for (const [setting, value] of [...SETTINGS_V4, ...(hasV6 ? settingsV6(v6) : [])])
+  for (const [setting, value] of [...SETTINGS_V4, ...(hasV6 ? settingsV6(v6) : [])]) {
     steps.push({ do: 'set-sysctl', nic: name, name: setting.replace('{nic}', name), value });
+  }
   return steps;
 }
 

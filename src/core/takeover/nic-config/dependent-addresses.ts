@@ -36,8 +36,9 @@ export function enablePromoteSecondaries(context: TakeoverContext, nic: string, 
     state.ownedResources.settings.some(
       (x) => x.nic === nic && x.ifindex === ifindex && x.name === PROMOTE_SECONDARIES_SYSCTL,
     )
-  )
+  ) {
     return;
+  }
   if (state.settingsRefused?.includes(`${nic} ${ifindex} ${PROMOTE_SECONDARIES_SYSCTL}`) === true) return;
   if (!secondariesOn(observed).some((other) => isSecondaryOf(other, address))) return;
   const record: SysctlChange = { nic, ifindex, name: PROMOTE_SECONDARIES_SYSCTL, original, value: '1' };
@@ -99,11 +100,13 @@ export function detachRoutesFromLeavingSources(context: TakeoverContext, leaving
       const { family, preferredSource, ...rest } = route;
       if (family === 6 || preferredSource === undefined || !leaving.has(preferredSource)) continue;
       // Skip the routes that a package added, because that package may have just been stopped.
-      if (route.protocol !== PACKAGE_ROUTE_PROTOCOL && routeHandlingOnFailover(route, addresses) === 'moves')
+      if (route.protocol !== PACKAGE_ROUTE_PROTOCOL && routeHandlingOnFailover(route, addresses) === 'moves') {
         kept.set(canonicalRouteText(route), { family, ...rest });
+      }
     }
   }
   // Request each route separately, so that a refused one blocks neither the others nor the address.
-  for (const route of kept.values())
+  for (const route of kept.values()) {
     requestKernelChange(context, { for: 'floating' }, { steps: [{ do: 'replace-route', route }] });
+  }
 }

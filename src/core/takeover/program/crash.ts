@@ -24,10 +24,13 @@ export function scheduleFirstEarlyMonitor(cluster: Cluster, run: TrackedProgramR
 /** Schedules an immediate monitor for the programs with these start command IDs, and invalidates any monitor in progress. */
 export function monitorVanishedPrograms({ env, state, now }: TakeoverContext, ids: readonly string[]): void {
   const vanished = new Set(ids);
-  for (const { runs } of Object.values(state.programs))
-    for (const run of runs)
-      if (vanished.has(run.id) && findProgramOfRun(env.cluster, run)?.detectsCrash)
+  for (const { runs } of Object.values(state.programs)) {
+    for (const run of runs) {
+      if (vanished.has(run.id) && findProgramOfRun(env.cluster, run)?.detectsCrash) {
         run.early = { since: now, dueAt: now, isOutdated: true };
+      }
+    }
+  }
 }
 
 /** Cancels the early monitors of a program that has no process to watch, such as a file system. */

@@ -46,8 +46,9 @@ export function applyInputToPrograms(context: TakeoverContext, input: Input): vo
     case 'stalled':
       // Extend the deadlines for the programs' health reports by the time that this daemon was stalled, because the
       // reports may have been queued meanwhile.
-      for (const { runs } of Object.values(programs))
+      for (const { runs } of Object.values(programs)) {
         for (const run of runs) if (run.reportBy) run.reportBy += input.forMs;
+      }
       return;
     case 'operator-asked':
       return handleOperatorRequest(context, input);
@@ -71,7 +72,7 @@ function handleOperatorRequest(context: TakeoverContext, { id, request }: Input 
   if (request.ask !== 'package-clear' && request.ask !== 'agent-report') return;
   const { state, now, out } = context;
   const answer = (result: OperatorAnswer): void => void out.push({ kind: 'answer-operator', id, answer: result });
-  if (!Object.hasOwn(state.programs, request.package))
+  if (!Object.hasOwn(state.programs, request.package)) {
     return answer({
       ok: false,
       code: 'unknown-name',
@@ -79,6 +80,7 @@ function handleOperatorRequest(context: TakeoverContext, { id, request }: Input 
         ? `package ${request.package} has no programs on ${context.env.self.name}`
         : `there is no package named ${request.package}`,
     });
+  }
   answer(request.ask === 'package-clear' ? clearPackage(context, request) : handleAgentReport(context, request));
   if (context.env.cluster.packages.length === 0) return;
   const { floating } = state;
@@ -100,22 +102,24 @@ function clearPackage(
   const { self } = context.env;
   const programState = context.state.programs[name]!;
   const leftover = findLeftoverProgram(context.env, name, programState);
-  if (leftover === null)
+  if (leftover === null) {
     return {
       ok: false,
       code: 'wrong-state',
       text: `${name} has nothing to clear on ${self.name}. Run this command on the node where baton status shows the package as unclean`,
     };
+  }
   const runs = programState.runs.filter(({ program, does }) => program === leftover.program && does !== 'look');
   const isStillDetected =
     programState.looks[leftover.program]?.sight === 'there' ||
     runs.some(({ isGone, deviceCheck }) => !isGone || deviceCheck?.sight === 'there');
-  if (isStillDetected && !force)
+  if (isStillDetected && !force) {
     return {
       ok: false,
       code: 'wrong-state',
       text: `${leftover.text}. If you are certain that it has stopped, add --force`,
     };
+  }
   const text = `${name} is marked as stopped on ${self.name}. The last finding was: ${leftover.text}`;
   if (dryRun) return { ok: true, text: `dry run: ${text}` };
   programState.unseen = programState.unseen.filter((id) => id !== leftover.program);
@@ -130,26 +134,29 @@ function handleAgentReport(context: TakeoverContext, request: Request<'agent-rep
   const { package: name, state: result } = request;
   const programState = state.programs[name]!;
   const reporting = programsOfPackage(env.cluster, name).filter(({ reportsWithinMs }) => reportsWithinMs !== undefined);
-  if (reporting.length === 0)
+  if (reporting.length === 0) {
     return {
       ok: false,
       code: 'not-configured',
       text: `no program of ${name} is configured to send health reports (the key reportsWithin is not set)`,
     };
+  }
   const [program, second] = reporting.filter((one) => one.name === (request.program ?? one.name));
-  if (program === undefined || second !== undefined)
+  if (program === undefined || second !== undefined) {
     return {
       ok: false,
       code: 'unknown-name',
       text: `specify which program the report is for: --program ${reporting.map((one) => one.name).join('|')}`,
     };
+  }
   const trackedRun = programStartRunsOldestFirst(programState).find((run) => run.program === program.id);
-  if (trackedRun === undefined || isProgramStopping(programState, trackedRun))
+  if (trackedRun === undefined || isProgramStopping(programState, trackedRun)) {
     return {
       ok: false,
       code: 'wrong-state',
       text: `${program.name} of package ${name} is not running on ${env.self.name}`,
     };
+  }
   const message = request.text?.replace(/\p{Cc}+/gu, ' ').slice(0, TEXT_MAX);
   const text = `${program.name} reports ${result}${message ? `: ${message}` : ''}`;
   if (request.dryRun) return { ok: true, text: `dry run: ${text}` };

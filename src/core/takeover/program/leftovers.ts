@@ -65,17 +65,19 @@ export function findLeftoverProgram(
 ): LeftoverProgram | null {
   const { runs, unseen, looks } = programState;
   const stuck = runs.find(({ isStuck, isGone }) => isStuck && !isGone);
-  if (stuck?.endedBy === 'loss')
+  if (stuck?.endedBy === 'loss') {
     return {
       program: stuck.program,
       text: `${stuck.name} may still be running under a keeper process that does not answer`,
     };
-  if (stuck)
+  }
+  if (stuck) {
     return {
       program: stuck.program,
       text: `a process of ${stuck.name} is stuck in the kernel and cannot be killed`,
       isVisible: true,
     };
+  }
   const found = programsOfPackage(cluster, name).find(({ id }) => unseen.includes(id) && id in looks);
   if (found) {
     const { sight, text } = looks[found.id]!;
@@ -83,8 +85,9 @@ export function findLeftoverProgram(
     return { program: found.id, text: what, isVisible: sight === 'there' };
   }
   const top = programStartRunsOldestFirst(programState).at(-1);
-  if (top?.deviceCheck && awaitsDeviceRelease(programState, top))
+  if (top?.deviceCheck && awaitsDeviceRelease(programState, top)) {
     return { program: top.program, text: top.deviceCheck.text };
+  }
   if (top === undefined || !isLeftOverAfterStop(programState, top) || mayForceStop(cluster, top)) return null;
   const halt = findRunForProgram(programState, top, 'halt');
   const lastProbe = looks[top.program];

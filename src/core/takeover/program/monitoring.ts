@@ -48,8 +48,9 @@ export function runDueMonitor(
   const { early } = first;
   programState.monitorsWaitUntil = now + MONITOR_QUEUE_WAIT_MAX_MS;
   runProgramCommand(context, programState, first, 'monitor', early ? 0 : nextCheckLevel(context, first, program));
-  if (early === undefined) first.monitorAt = now + program.everyMs;
-  else {
+  if (early === undefined) {
+    first.monitorAt = now + program.everyMs;
+  } else {
     early.askedAt = now;
     // This time applies only if the result is discarded.
     early.dueAt = now + MONITOR_QUEUE_WAIT_MAX_MS;
@@ -88,8 +89,9 @@ export function detectProgramFailure(
 ): string | null {
   const { env, now } = context;
   if (run.reportedFailure !== undefined) return run.reportedFailure;
-  if (now >= (run.reportBy ?? Infinity))
+  if (now >= (run.reportBy ?? Infinity)) {
     return `${run.name} did not send a report within the time set by reportsWithin`;
+  }
   if (!monitor?.isGone || monitor.endedBy === 'order' || !reviewEarlyMonitor(context, run, monitor)) return null;
   const finding = monitorResult(monitor);
   run.silences = finding === 'silent' ? (run.silences ?? 0) + 1 : 0;

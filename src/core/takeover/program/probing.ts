@@ -33,8 +33,9 @@ export function probeForStrayProgramsOnStandby(
   }
   if (now < (programState.probeAt ??= now + STANDBY_PROGRAM_PROBE_INTERVAL_MS)) return;
   programState.probeAt = now + STANDBY_PROGRAM_PROBE_INTERVAL_MS;
-  for (const program of programsOfPackage(env.cluster, name))
+  for (const program of programsOfPackage(env.cluster, name)) {
     if (needsProbe(context, programState, program)) probeStandbyProgram(context, name, programState, program);
+  }
 }
 
 function isStandby(context: TakeoverContext, name: string, programState: PackageProgramState): boolean {
@@ -77,8 +78,9 @@ export function handleFinishedStandbyProbes(
       programState.dismissed?.[id] ||
       programState.unseen.includes(id) ||
       isProgramStartedOnThisNode(context, id)
-    )
+    ) {
       continue;
+    }
     programState.unseen.push(id);
     programState.looks[id] = { sight: finding, text: context.env.wording.runEnd(probe), at: context.now };
     recordStrayProgram(context, programState, id);

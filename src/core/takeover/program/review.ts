@@ -60,10 +60,13 @@ function reviewProgram(context: TakeoverContext, programState: PackageProgramSta
     : detectProgramFailure(context, run, monitor);
   if (text === null) return;
   run.hasFailed = true;
-  if (!isHere) retryWarmProgram(context, programState, run, text);
-  else if (hasStartedSuccessfully(run) || netAwaitedByRoute(context, run) !== undefined)
+  if (!isHere) {
+    retryWarmProgram(context, programState, run, text);
+  } else if (hasStartedSuccessfully(run) || netAwaitedByRoute(context, run) !== undefined) {
     restartOrGiveUp(context, programState, run, text);
-  else giveUp(context, programState, run, commandResult(run) === 'everywhere' ? 'everywhere' : 'here', text);
+  } else {
+    giveUp(context, programState, run, commandResult(run) === 'everywhere' ? 'everywhere' : 'here', text);
+  }
 }
 
 function isKeptWarm({ env }: TakeoverContext, run: TrackedProgramRun): boolean {
@@ -99,8 +102,9 @@ function restartOrGiveUp(
   if (program === undefined) return;
   const recentRestarts = (programState.restarts[program.id] ?? []).filter((at) => now - at < program.restartWindowMs);
   if (recentRestarts.length >= program.restarts) {
-    if (findPackage(env.cluster, run.package)?.onFailure === 'kill')
+    if (findPackage(env.cluster, run.package)?.onFailure === 'kill') {
       for (const each of startRunsOfMovingPrograms(env.cluster, programState)) each.isDoomed = true;
+    }
     return giveUp(context, programState, run, 'here', text);
   }
   programState.restarts[program.id] = [...recentRestarts, now];
@@ -166,9 +170,11 @@ function endFailure(context: TakeoverContext, name: string, programState: Packag
 export function forgetStoppedPrograms(context: TakeoverContext): void {
   for (const [name, programState] of Object.entries(context.state.programs)) {
     // Forget a stop command that was cut short because the process supervisor (keeper) died, so that it is run again.
-    for (const run of programState.runs)
-      if (run.does !== 'start' && run.isGone && run.endedBy === 'loss')
+    for (const run of programState.runs) {
+      if (run.does !== 'start' && run.isGone && run.endedBy === 'loss') {
         discardProgramRunRecord(context, programState, run);
+      }
+    }
     for (const run of programStartRunsOldestFirst(programState).reverse()) {
       const awaitsVerdict =
         !isProgramStopping(programState, run) &&
@@ -179,9 +185,11 @@ export function forgetStoppedPrograms(context: TakeoverContext): void {
     }
     // Discard the records of a program's other commands only after that of its start command. If the daemon died in
     // between, a start record alone would make the program look as if it were running.
-    for (const run of programState.runs)
-      if (run.isGone && !findRunForProgram(programState, run, 'start'))
+    for (const run of programState.runs) {
+      if (run.isGone && !findRunForProgram(programState, run, 'start')) {
         discardProgramRunRecord(context, programState, run);
+      }
+    }
   }
 }
 
@@ -190,13 +198,14 @@ function reviewHalt(context: TakeoverContext, programState: PackageProgramState,
   if (halt === undefined || commandResult(halt) === 'done') return logProgramState(context, run, 'halted', 'done');
   const text = context.env.wording.runEnd(halt);
   logProgramState(context, run, 'halted', 'failed', text);
-  if (run.isBegun && !halt.isBegun)
+  if (run.isBegun && !halt.isBegun) {
     raiseTakeoverAlarm(context, `halt ${run.package}`, 'program-failed', {
       package: run.package,
       program: run.program,
       isStop: true,
       error: text,
     });
+  }
   // Ignore the failed stop command of a program that was killed or died with the process supervisor (keeper), because
   // the command found nothing to stop.
   if (run.isDoomed || run.endedBy === 'loss') return;
@@ -205,6 +214,7 @@ function reviewHalt(context: TakeoverContext, programState: PackageProgramState,
     commandResult(halt) === 'everywhere' &&
     placement !== undefined &&
     halt.decidesIn === formatStateVersion(placement.epoch)
-  )
+  ) {
     giveUp(context, programState, halt, 'everywhere', text);
+  }
 }

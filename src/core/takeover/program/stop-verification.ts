@@ -70,8 +70,9 @@ export function handleFinishedStopProbes(context: TakeoverContext, programState:
     if (run.endedBy !== undefined || !run.id.startsWith(context.env.incarnation)) continue;
     const finding = interpretProgramProbe(run);
     programState.looks[run.program] = { sight: finding, text: context.env.wording.runEnd(run), at: context.now };
-    if (finding === 'gone' || finding === 'unwell')
+    if (finding === 'gone' || finding === 'unwell') {
       programState.unseen = programState.unseen.filter((id) => id !== run.program);
+    }
   }
 }
 
@@ -138,16 +139,18 @@ export function verifyProgramStopped(
   programState: PackageProgramState,
   run: TrackedProgramRun,
 ): void {
-  if (isProgramGone(programState, run) && awaitsDeviceRelease(programState, run))
+  if (isProgramGone(programState, run) && awaitsDeviceRelease(programState, run)) {
     return checkDeviceIsFree(context, programState, run);
+  }
   if (isLeftOverAfterStop(programState, run) && mayForceStop(context.env.cluster, run)) {
     if (!findRunForProgram(programState, run, 'force')) return runProgramCommand(context, programState, run, 'force');
     run.isForced = true;
     discardProgramRunRecord(context, programState, findRunForProgram(programState, run, 'halt')!);
     return runProgramCommand(context, programState, run, 'halt');
   }
-  if (run.exclusive?.hasMonitor && context.now >= nextProbeAt(context, run.package, programState, run.program))
+  if (run.exclusive?.hasMonitor && context.now >= nextProbeAt(context, run.package, programState, run.program)) {
     runProgramCommand(context, programState, run, 'look');
+  }
 }
 
 /**

@@ -109,8 +109,9 @@ function updateStrays(
   if (!hasValidLease(context) || activeNode(context, name) === null) return;
   for (const program of programs) {
     const isFound = programState.unseen.includes(program.id) && programState.looks[program.id]?.sight === 'there';
-    if (isFound && program.kind === 'systemd' && !isStorageProgram(program))
+    if (isFound && program.kind === 'systemd' && !isStorageProgram(program)) {
       recordStrayProgram(context, programState, program.id);
+    }
   }
 }
 

@@ -31,8 +31,9 @@ export function feedWatchdog(context: TakeoverContext): void {
  * watchdog stays armed and the next daemon must start before it fires.
  */
 export function disarmWatchdogOnExit({ env, state, servingPermission, out }: TakeoverContext): void {
-  if (usesWatchdog(env) && (servingPermission.isKept || !mayAnyExclusiveProgramBeRunning(state.programs)))
+  if (usesWatchdog(env) && (servingPermission.isKept || !mayAnyExclusiveProgramBeRunning(state.programs))) {
     out.push({ kind: 'disarm-watchdog' });
+  }
 }
 
 export function handleWatchdogStatus(context: TakeoverContext, error: string | null): void {

@@ -79,8 +79,9 @@ export function handleProviderAnswer(
   if (answer.id === target.entry.ids[env.self.name]) return confirm(context, target, claim);
   if (isConfirmed(context, target)) return claimBack(context, target, claim, answer.id);
   if (claim.accepted === null) return schedule(claim, 'claim', now);
-  if (isAwaitingEffect(context, target, claim))
+  if (isAwaitingEffect(context, target, claim)) {
     return schedule(claim, 'holder', now + backOffDelayMs(claim.accepted.polls++, POLL_FIRST_MS, POLL_LONGEST_MS));
+  }
   const text = `the claim was accepted, but the address still leads to ${describeHolder(target, answer.id)}`;
   retryLater(context, target, claim, text);
 }
@@ -160,8 +161,9 @@ function recordFailure(
   claim.failures++;
   claim.error = text;
   // Once the alarm is raised, it shows the latest error, so that a long API outage does not flood the event log.
-  if (!claim.isFailing)
+  if (!claim.isFailing) {
     logProviderEvent(context, target, cause, { text, retryInMs: Math.round(claim.dueAt - context.now) });
+  }
   if (cause === 'failed' && claim.failures < FAILURES_UNTIL_ALARM) return;
   claim.isFailing = true;
   raiseAlarm(context, key, 'provider-failing', { package: target.package, target: target.label, error: text });

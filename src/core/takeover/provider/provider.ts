@@ -31,8 +31,9 @@ export function advanceProviderAddresses(
   followPackages(context);
   if (input.kind === 'agent-exited') handleCommandExited(context, input);
   advanceStandbyTests(context, leaseEnd, input);
-  if (hasPeerComeOnline(context, health) || input.kind === 'file-taken')
+  if (hasPeerComeOnline(context, health) || input.kind === 'file-taken') {
     for (const claim of Object.values(provider.claims)) watchClosely(context, claim);
+  }
   let next = Infinity;
   if (leaseEnd !== null && now < leaseEnd) next = startDueProviderCommands(context, leaseEnd);
   else for (const key in provider.claims) endCommand(context, key);

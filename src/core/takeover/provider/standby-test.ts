@@ -87,7 +87,9 @@ function handleResult(
   if (answer.is === 'rate-limited') {
     const api = apiPacing(context, target);
     api.pausedUntil = Math.max(api.pausedUntil, now + Math.min(answer.retryAfterMs, RETRY_AFTER_MAX_MS));
-  } else if (test.failures < FAILURES_UNTIL_ALARM) return;
+  } else if (test.failures < FAILURES_UNTIL_ALARM) {
+    return;
+  }
   test.isFailing = true;
   raiseAlarm(context, alarmKey(account), 'provider-failing', { error: answer.text });
 }

@@ -38,8 +38,9 @@ export function recordDrainResult(
   result: Omit<DrainResult, 'at'>,
 ): void {
   const known = state.drainResults?.[name];
-  if (known === undefined || compareVersions(known.epoch, result.epoch) < 0)
+  if (known === undefined || compareVersions(known.epoch, result.epoch) < 0) {
     (state.drainResults ??= {})[name] = { ...result, at: now };
+  }
 }
 
 /** Returns the results of the drains that belong to the current placements, by package. */
@@ -51,8 +52,9 @@ export function lastDrainStatuses(
   const found: Record<string, PackageStatus['lastDrain']> = {};
   for (const [name, { epoch, node, outcome, at }] of Object.entries(drainResults)) {
     const placement = clusterState?.placements[name];
-    if (placement !== undefined && compareVersions(placement.epoch, epoch) === 0)
+    if (placement !== undefined && compareVersions(placement.epoch, epoch) === 0) {
       found[name] = { node, ...outcome, agoMs: Math.round(now - at) };
+    }
   }
   return found;
 }

@@ -106,16 +106,19 @@ export function drainStatuses(
   const remaining = (endsAt: Ms): Ms => Math.max(0, Math.round(endsAt - now));
   for (const [name, { epoch, endsAt, ...progress }] of Object.entries(relays?.drains ?? {})) {
     const placement = clusterState?.placements[name];
-    if (hasMoveInProgress(placement) && compareVersions(placement.epoch, epoch) === 0)
+    if (hasMoveInProgress(placement) && compareVersions(placement.epoch, epoch) === 0) {
       found[name] = { node: placement.giver.node, ...progress, remainingMs: remaining(endsAt) };
+    }
   }
-  for (const [name, { step, connections, since, drainMs = 0, uncovered }] of Object.entries(relays?.outgoing ?? {}))
-    if (step === 'draining')
+  for (const [name, { step, connections, since, drainMs = 0, uncovered }] of Object.entries(relays?.outgoing ?? {})) {
+    if (step === 'draining') {
       found[name] = {
         node: self.name,
         connections,
         remainingMs: remaining(since + drainMs),
         ...(uncovered && { uncovered }),
       };
+    }
+  }
   return found;
 }

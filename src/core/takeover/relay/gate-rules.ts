@@ -29,8 +29,9 @@ function idleInterfaces({ env }: TakeoverContext, net: string, active: string): 
 
 function sourceRule(context: TakeoverContext, name: string, { step, drainMs }: OutgoingRelay): Rule | null {
   if (step === 'offered') return null;
-  if (step === 'tracking' || step === 'listing')
+  if (step === 'tracking' || step === 'listing') {
     return { step: 'tracking', drains: true, ...(isReturningSegments(context, name) && { returns: true }) };
+  }
   return { step: 'forwarding', drains: drainMs !== undefined && step !== 'forwarding' };
 }
 
@@ -62,14 +63,17 @@ export function desiredGateRelays(context: TakeoverContext): GateRelay[] {
       const addresses = all.filter((one) => one.net === net).map(({ prefix }) => prefix.address);
       // After an interface failover, segments can reach a standby before the gate is written again, and would be reset.
       const interfaces = rule.step === 'returning' ? [own, ...idleInterfaces(context, net, own.nic)] : [own];
-      for (const device of interfaces.slice(isTracking && rule.step === 'returning' ? 1 : 0))
+      for (const device of interfaces.slice(isTracking && rule.step === 'returning' ? 1 : 0)) {
         wanted.push({ id: relayId(name, relay), ...rule, addresses, ...device, peerMac });
+      }
     }
   };
-  for (const [name, relay] of Object.entries(state.relays?.outgoing ?? {}))
+  for (const [name, relay] of Object.entries(state.relays?.outgoing ?? {})) {
     add(name, relay, sourceRule(context, name, relay));
-  for (const [name, relay] of Object.entries(state.relays?.incoming ?? {}))
+  }
+  for (const [name, relay] of Object.entries(state.relays?.incoming ?? {})) {
     add(name, relay, destinationRule(context, name, relay));
+  }
   return wanted;
 }
 

@@ -17,8 +17,9 @@ export function answerRequest(
   const test = { node, request, arrival: known?.arrival ?? ARRIVAL.none, endsAt: context.now + LISTEN_MS };
   answered[request.token] = test;
   listenForTestFrames(context, request.family);
-  if (request.back !== undefined && request.round > knownRound && request.length <= end.mtu)
+  if (request.back !== undefined && request.round > knownRound && request.length <= end.mtu) {
     sendTestFrames(context, end, request.back, request);
+  }
   reply(context, test);
 }
 

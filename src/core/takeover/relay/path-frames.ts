@@ -48,7 +48,8 @@ export function sendTestFrames(
   { token, round, length }: { token: string; round: number; length: number },
 ): void {
   const frames = [encodePathTestFrame(endpoint.mac, to, length, { token, arrival: ARRIVAL.full })];
-  if (round > 1)
+  if (round > 1) {
     frames.push(encodePathTestFrame(endpoint.mac, to, PATH_TEST_HEAD_BYTES, { token, arrival: ARRIVAL.small }));
+  }
   for (const bytes of frames) out.push({ kind: 'send-frame', nic, bytes });
 }

@@ -15,13 +15,15 @@ export function servableEpochDuringRelay(context: TakeoverContext, name: string)
   const { env, state, servingPermission } = context;
   const granted = servingPermission.may[name] ?? null;
   const outgoing = state.relays?.outgoing[name];
-  if (outgoing !== undefined && (granted === null || compareVersions(granted, outgoing.epoch) < 0))
+  if (outgoing !== undefined && (granted === null || compareVersions(granted, outgoing.epoch) < 0)) {
     return isBeforeSwitch(outgoing) ? env.jobs[name]!.epoch : null;
+  }
   const placement = servingPermission.document?.placements[name];
   if (granted === null || !hasMoveInProgress(placement) || placement.node !== env.self.name) return granted;
   const incoming = state.relays?.incoming[name];
-  if (incoming === undefined || compareVersions(incoming.epoch, granted) !== 0)
+  if (incoming === undefined || compareVersions(incoming.epoch, granted) !== 0) {
     return isRelayed(placement) ? null : granted;
+  }
   if (incoming.peerStep === 'returning') return null;
   return incoming.peerStep === null ? null : granted;
 }

@@ -38,8 +38,9 @@ export function applyInputToRelays(context: TakeoverContext, input: Input): void
     evaluateBy(state.floating, now);
   }
   if (input.kind === 'gate-lost' && !input.relaysRestored) markConnectionsAsLost(context);
-  if (input.kind === 'gate-written' && !input.outcome.ok && input.outcome.why === 'failed')
+  if (input.kind === 'gate-written' && !input.outcome.ok && input.outcome.why === 'failed') {
     markAsRefused(context, state.floating.gate.pending.find(({ id }) => id === input.id)?.relays ?? []);
+  }
 }
 
 /**
@@ -88,8 +89,9 @@ export function advanceRelays(context: TakeoverContext): void {
     else if (mustAwaitSource(relays.incoming[name])) job.relay = 'incoming';
     else if (job.relay !== undefined) delete job.relay;
   }
-  if (moves.length + Object.keys(relays.outgoing).length + Object.keys(relays.incoming).length === 0)
+  if (moves.length + Object.keys(relays.outgoing).length + Object.keys(relays.incoming).length === 0) {
     delete state.relays;
+  }
 }
 
 /**
@@ -129,8 +131,9 @@ function announceAfterDrain(context: TakeoverContext, name: string): void {
   const { env, state, now } = context;
   for (const { net, prefix } of floatingAddressesOfPackage(env.cluster, name)) {
     const nic = activeNicForNet(context, net);
-    if (nic !== null)
+    if (nic !== null) {
       startAnnouncementBurst(state.announcer, now, { net, nic, address: prefix.address, cause: 'drained' });
+    }
   }
 }
 
@@ -142,8 +145,9 @@ export function reportRelayProgress(context: TakeoverContext): void {
 /** Returns the next time at which `advanceRelays` must run, or Infinity if only an input can advance a relay. */
 export function nextRelayStepAt(context: TakeoverContext): Ms {
   let next = Infinity;
-  for (const [name, relay] of Object.entries(context.state.relays?.outgoing ?? {}))
+  for (const [name, relay] of Object.entries(context.state.relays?.outgoing ?? {})) {
     for (const at of outgoingRelayDeadlines(context, name, relay)) if (at > context.now) next = Math.min(next, at);
+  }
   return next;
 }
 

@@ -80,8 +80,9 @@ function recordReport(context: TakeoverContext, node: string, report: RelayRepor
   const relays = (state.relays ??= initialRelayState());
   if (isSourceStep(step)) {
     if (node !== placement.giver.node) return false;
-    if (connections !== undefined)
+    if (connections !== undefined) {
       relays.drains[name] = { epoch, connections, endsAt: now + remainingMs!, ...(uncovered && { uncovered }) };
+    }
     if (placement.node !== env.self.name) return false;
     const relay = incomingRelay(relays, name, placement);
     if (relay.peerStep !== null && SOURCE_STEPS.indexOf(step) < SOURCE_STEPS.indexOf(relay.peerStep)) return false;
@@ -118,8 +119,9 @@ function sourceStep(context: TakeoverContext, name: string, { epoch }: RelayedPl
   const rules = possibleRules(state.floating.gate, name);
   if (relay !== undefined && isReturningSegments(context, name)) return 'returning';
   // A frame from this node opens an armed gate, so no rule of an earlier move may still forward one.
-  if (relay !== undefined && (isBeforeSwitch(relay) || relay.step === 'switching'))
+  if (relay !== undefined && (isBeforeSwitch(relay) || relay.step === 'switching')) {
     return rules.every(({ id, returns }) => id === relayId(name, relay) && !returns) ? 'offered' : null;
+  }
   // Rule M3: report the switch only when the kernel has confirmed it, and when it can no longer be undone.
   if (mayHoldAddresses(context, name) || isJobServing(env.jobs[name]!)) return null;
   if (relay === undefined && !servingPermission.isCommitted(epoch)) return null;
@@ -170,8 +172,9 @@ function collectReports(context: TakeoverContext, relays: RelayState): Map<strin
     const step = move.giver.node === env.self.name && name in env.jobs ? sourceStep(context, name, move) : null;
     if (step === null) continue;
     const relay = relays.outgoing[name];
-    if (step !== 'switched' || relay?.step !== 'draining') add(move.node, step, move.epoch, name);
-    else {
+    if (step !== 'switched' || relay?.step !== 'draining') {
+      add(move.node, step, move.epoch, name);
+    } else {
       // Every node gets the progress of a drain, for its status output.
       const remainingMs = Math.max(0, Math.round(relay.since + relay.drainMs! - now));
       for (const node of otherNodeNames(env)) add(node, step, move.epoch, name, [relay.connections, remainingMs]);
@@ -184,8 +187,9 @@ function collectReports(context: TakeoverContext, relays: RelayState): Map<strin
   for (const [name, { epoch, node, outcome, at }] of Object.entries(context.state.drainResults ?? {})) {
     if (node !== env.self.name || now >= at + RESULT_HEARTBEATS * env.cluster.timing.heartbeatMs) continue;
     const drained = { index: packageIndex(env.cluster, name), ...outcome };
-    for (const to of otherNodeNames(env))
+    for (const to of otherNodeNames(env)) {
       reports.set(`${to} drained ${name}`, { to, step: 'released', epoch, macs: {}, packages: [], drained });
+    }
   }
   return reports;
 }

@@ -77,24 +77,30 @@ export function advanceOutgoingRelay(context: TakeoverContext, name: string, rel
   const awaitsSwitch = isReversed && isDraining(relay) && !hasSourceSwitched(context.state.relays!.incoming[name]);
   if (granted !== undefined && compareVersions(granted, relay.epoch) > 0 && !awaitsSwitch) {
     // The package has returned. Its addresses and programs are still here, so it resumes without stopping first.
-    if (job.relay === 'outgoing' && (isReversed || !hasMoveInProgress(servingPermission.document?.placements[name])))
+    if (job.relay === 'outgoing' && (isReversed || !hasMoveInProgress(servingPermission.document?.placements[name]))) {
       setJobState(context, name, 'suspended', 'resumed');
+    }
     logEnding(context, name, relay);
     return false;
   }
   if (isReversed) relay.giveUpAt = now + silenceTimeoutMs(context);
-  if (relay.step === 'forwarding')
+  if (relay.step === 'forwarding') {
     return mayContinue(context, relay) && now < relay.since + forwardingMs(context.env.cluster, name);
-  if (!mayContinue(context, relay) || job.failure !== undefined)
+  }
+  if (!mayContinue(context, relay) || job.failure !== undefined) {
     return abandon(context, name, relay, whyNodeCannotContinue(context, relay));
+  }
   // The destination node may have started under the new epoch, so the package must not start again under the old one.
-  if (job.state === 'suspended' && isBeforeSwitch(relay))
+  if (job.state === 'suspended' && isBeforeSwitch(relay)) {
     return abandon(context, name, relay, 'the gate of this node has closed');
+  }
   const problem = whyMoveCannotContinue(context, name, relay);
   if (problem !== null && isBeforeSwitch(relay)) return abandon(context, name, relay, problem);
-  if (problem !== null && relay.step === 'draining')
+  if (problem !== null && relay.step === 'draining') {
     resetConnections(context, name, relay, { cause: 'abandoned', evidence: { text: problem, step: relay.step } });
-  else takeNextStep(context, name, relay);
+  } else {
+    takeNextStep(context, name, relay);
+  }
   return true;
 }
 
@@ -115,15 +121,18 @@ function whyMoveCannotContinue(context: TakeoverContext, name: string, relay: Ou
   const isOrdered = isSameMove && isRelayOrdered(placement);
   const isReturning =
     (isPlacedHere(context, name) && !hasMoveInProgress(placement)) || isComingBack(context, name, relay);
-  if (!isOrdered && !isReturning)
+  if (!isOrdered && !isReturning) {
     return isSameMove && placement.state === 'run' ? 'an operator ended the drain' : 'the move was canceled';
+  }
   const harm = relay.drainMs === undefined ? null : whyDrainHarmsClients(context, name, relay);
   if (harm !== null) return harm;
   if (relay.hasLostConnections) return 'another program removed the nftables rules for it';
-  if (isOrdered && relay.peerStep === 'declined')
+  if (isOrdered && relay.peerStep === 'declined') {
     return `the kernel of ${relay.peer} refused the nftables rules for it`;
-  if (context.now >= relay.since + stepTimeoutMs(context, name) && isBeforeSwitch(relay))
+  }
+  if (context.now >= relay.since + stepTimeoutMs(context, name) && isBeforeSwitch(relay)) {
     return `${relay.peer} did not get ready in time`;
+  }
   // A destination node that was told to stop is silent, and the package will return once it has stopped.
   const isExpected = isOrdered && placement.state === 'run';
   if (isExpected && typeof relay.pathTest === 'object') return relay.pathTest.failure;
@@ -158,8 +167,9 @@ function takeNextStep(context: TakeoverContext, name: string, relay: OutgoingRel
   const { now } = context;
   switch (relay.step) {
     case 'offered':
-      if (maySwitch(context, name, relay))
+      if (maySwitch(context, name, relay)) {
         enter(context, relay, relay.drainMs === undefined ? 'switching' : 'tracking');
+      }
       return;
     case 'tracking':
       // The kernel records new connections from now on, so a list of the sockets completes the record.
@@ -225,7 +235,9 @@ function advanceDrain(context: TakeoverContext, name: string, relay: OutgoingRel
   } else if (isTimeOver) {
     const evidence = { tookMs, connections: relay.connections };
     resetConnections(context, name, relay, { cause: 'drain-timeout', evidence });
-  } else if (relay.countAt !== null && now >= relay.countAt) askAboutConnections(context, name, relay, 'keep');
+  } else if (relay.countAt !== null && now >= relay.countAt) {
+    askAboutConnections(context, name, relay, 'keep');
+  }
 }
 
 /** Aborts the remaining connections while the gate still lets their resets reach the clients. */

@@ -46,7 +46,7 @@ export function reportDuplicateAddresses(
   const key = `duplicate ${net.net}` as const;
   const here = found.filter((local) => addresses.some((address) => address.local === local));
   net.askAgainAt = here.length === 0 ? null : (net.askAgainAt ?? context.now + DAD_RETRY_MS);
-  if (here.length > 0)
+  if (here.length > 0) {
     raiseTakeoverAlarm(context, key, 'address-conflict', {
       kind: 'duplicate',
       address: here[0]!,
@@ -54,6 +54,7 @@ export function reportDuplicateAddresses(
       on: nic,
       addresses: here,
     });
-  else if (!addresses.some(({ flags, family }) => family === 6 && flags & IFA_F_TENTATIVE))
+  } else if (!addresses.some(({ flags, family }) => family === 6 && flags & IFA_F_TENTATIVE)) {
     clearTakeoverAlarm(context, key);
+  }
 }

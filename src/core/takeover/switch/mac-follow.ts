@@ -59,8 +59,9 @@ export function learnOriginalMacs(context: TakeoverContext): void {
       const home = primaryMac(own, net);
       const isOurs = home !== undefined && (observed.mac === home || observed.mac === derivePlaceholderMac(home));
       const isIdleOnPrimary = net.active === own.primary && pendingChange(net) === null && net.mac.move === null;
-      if (isNew || (isIdleOnPrimary && !isOurs && unobservedNics(net).length === 0))
+      if (isNew || (isIdleOnPrimary && !isOurs && unobservedNics(net).length === 0)) {
         net.mac.originals[nic] = { mac: observed.mac, ifindex: observed.ifindex };
+      }
     }
   }
 }
@@ -144,8 +145,9 @@ export function prependMacSteps(
   net.mac.lastSet = changes.find(({ nic }) => nic === to)?.to ?? null;
   const mac = primaryMac(own, net);
   if (isFailback) clearTakeoverAlarm(context, `mac ${net.net}`);
-  if (isFailback && mac !== undefined && net.mac.lastSet === mac)
+  if (isFailback && mac !== undefined && net.mac.lastSet === mac) {
     logEvent(context, { event: 'mac-taken', net: net.net, nic: to, cause: request.cause, evidence: { mac } });
+  }
 }
 
 function changesFor(
@@ -225,13 +227,14 @@ export function handleMacMoveResult(
     net.dirty = true;
     const restored = following.back.map(({ nic }) => nic).filter((nic) => nic in env.host);
     awaitObservation(net, restored, context.now);
-    if (failure !== null)
+    if (failure !== null) {
       raiseTakeoverAlarm(context, `mac ${net.net}`, 'mac-refused', {
         net: net.net,
         step: 'remove',
         on: following.to,
         error: failure,
       });
+    }
     return;
   }
   following.movedAt = context.now;
@@ -287,8 +290,9 @@ export function cancelFailoverIfStandbyFailed(context: TakeoverContext, own: Nod
     reasonNicCannotTakeAddresses(context, own, following.to, 0) ?? (isLost ? `is ${describeNicHealth(verdict)}` : null);
   if (why === null) {
     following.wasFit = true;
-    if (following.request.mac === undefined && !hasMacReachabilityTest(context, key))
+    if (following.request.mac === undefined && !hasMacReachabilityTest(context, key)) {
       startMacTest(context, own, net, following);
+    }
     return;
   }
   endMacTest(context, key);
@@ -324,8 +328,9 @@ function cancelFailover(
     out.push({ kind: 'answer-operator', id: request.operator, answer });
   }
   following.back = back.filter(({ nic }) => nic in env.host);
-  for (const { nic, to: mac } of following.back)
+  for (const { nic, to: mac } of following.back) {
     if (mac === home) logEvent(context, { event: 'mac-taken', net: net.net, nic, cause, evidence: { mac } });
+  }
   following.isOff = true;
   following.isMoving = true;
   markMacChanged(context, following.back);

@@ -169,9 +169,11 @@ export function beginNetChange(
   const { steps, undo } = plan;
   // Set `promote_secondaries` before deleting an address on a standby that several networks share. Otherwise the kernel
   // would also delete another network's addresses in the same subnet.
-  for (const step of steps)
-    if (step.do === 'delete-address' && netsOfNic(context.env.self, step.nic).length > 1)
+  for (const step of steps) {
+    if (step.do === 'delete-address' && netsOfNic(context.env.self, step.nic).length > 1) {
       enablePromoteSecondaries(context, step.nic, step.address);
+    }
+  }
   const change: PendingNetChange = {
     kind,
     from,
@@ -250,8 +252,9 @@ function succeed(context: TakeoverContext, own: NodeNet, net: NetState, change: 
       evidence: { ...evidence, what: [...new Set(what)] },
     });
   }
-  for (const address of change.addresses)
+  for (const address of change.addresses) {
     startAnnouncementBurst(state.announcer, now, { net: net.net, nic: to, address, cause });
+  }
   if (change.operator !== null) {
     const kept = net.outcomes.manual ? '. It stays there until you switch it back or the interface fails' : '';
     const text = `network ${net.net} is now on ${to} (${change.addresses.join(', ') || 'no addresses'})${kept}`;
@@ -286,8 +289,9 @@ function fail(
   if (!undone) recordKernelSteps(state, steps.slice(0, failed.step), primaryNicNames(env.self));
   // The addresses are announced again from the old interface, because a neighbor may have learned the target's MAC
   // address while they were on the target.
-  for (const address of addressesAddedTo(to, steps.slice(0, failed.step)))
+  for (const address of addressesAddedTo(to, steps.slice(0, failed.step))) {
     startAnnouncementBurst(state.announcer, now, { net: net.net, nic: from, address, cause: 'rolled-back' });
+  }
   // Go on without a route that the kernel rejected only if the change must happen: it is a repair, an operator or a
   // shutdown requires it, or the current interface is down. Otherwise the network stays where it is with all its
   // routes.

@@ -58,33 +58,40 @@ function linkSwitch(
   const { env, state } = context;
   const own = env.self.nets.find((x) => x.net === request.net);
   const net = state.nets[request.net];
-  if (!own || !net)
+  if (!own || !net) {
     return refusal(
       'unknown-name',
       `this node has no network named ${request.net}. Its networks are: ${env.self.nets.map((x) => x.net).join(', ')}`,
     );
-  if (!state.ready)
+  }
+  if (!state.ready) {
     return refusal('busy', 'batond is still reading the state of the interfaces. Try again in a moment');
+  }
   if (state.stopping) return refusal('busy', 'batond is stopping');
-  if (isNetBusy(net))
+  if (isNetBusy(net)) {
     return refusal('busy', `the addresses of network ${net.net} are being changed right now. Try again in a moment`);
-  if (net.evaluation.unsuitable !== null)
+  }
+  if (net.evaluation.unsuitable !== null) {
     return refusal('wrong-state', `baton cannot manage network ${net.net}: ${net.evaluation.unsuitable}`);
+  }
   const held = state.locks[net.active];
-  if (held)
+  if (held) {
     return refusal(
       'locked',
       `${net.active} ${lockedByText(held.owner, held.reason)}. First run: baton link unlock ${net.active}`,
     );
+  }
   const { best, why } = bestAlternativeNic(context, own, net.active, 0, (verdict) => verdict.health !== 'down');
   const to = request.to ?? best;
-  if (to === null)
+  if (to === null) {
     return refusal('no-destination', `no other interface of network ${net.net} is ready: ${why.join('; ')}`);
-  if (!primaryAndStandbyNics(own).includes(to))
+  }
+  if (!primaryAndStandbyNics(own).includes(to)) {
     return refusal(
       'unknown-name',
       `${to} is not an interface of network ${net.net}. Its interfaces are: ${primaryAndStandbyNics(own).join(', ')}`,
     );
+  }
   if (to === net.active) return refusal('wrong-state', `network ${net.net} is already on ${to}`);
   const reason =
     reasonNicCannotTakeAddresses(context, own, to, 0) ??
@@ -118,11 +125,12 @@ function linkSwitch(
 function lock(context: TakeoverContext, request: OperatorRequest & { ask: 'link-lock' }): OperatorAnswer {
   const { env, state, now } = context;
   const { nic, owner, reason, forMs } = request;
-  if (!hasConfiguredNic(env.self, nic))
+  if (!hasConfiguredNic(env.self, nic)) {
     return refusal(
       'unknown-name',
       `${nic} is not configured for this node. The configured interfaces are: ${configuredNicNames(env.self).join(', ')}`,
     );
+  }
   const held = state.locks[nic];
   if (held && held.owner !== owner) return refusal('locked', `${nic} ${lockedByText(held.owner, held.reason)}`);
   const span = forMs === undefined ? 'until it is unlocked' : `for ${formatLockDuration(forMs)}`;

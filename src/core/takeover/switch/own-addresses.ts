@@ -72,8 +72,9 @@ export function recordSuppliedAddresses(context: TakeoverContext, own: NodeNet, 
   const supplied = added.filter(
     (local) => own.addresses.some(({ address }) => address === local) && !present.includes(local),
   );
-  if (supplied.length > 0)
+  if (supplied.length > 0) {
     net.ownAddresses.supplied = [...new Set([...(net.ownAddresses.supplied ?? []), ...supplied])];
+  }
 }
 
 export function setAddressesOwed({ ownAddresses }: NetState, areOwed: boolean): void {
@@ -105,12 +106,13 @@ function sendDueProbes({ env, now, out }: TakeoverContext, net: NetState): void 
     return;
   }
   probe.dueAt = now + PROBE_INTERVAL_MS;
-  for (const address of probe.addresses.filter((it) => net.ownAddresses.taken?.[it] === undefined))
+  for (const address of probe.addresses.filter((it) => net.ownAddresses.taken?.[it] === undefined)) {
     out.push({
       kind: 'send-frame',
       nic: active.nic,
       bytes: buildAddressProbeFrame(env.cluster, active, address),
     });
+  }
 }
 
 function reportMissingAddresses(context: TakeoverContext, own: NodeNet, net: NetState, present: Address[]): void {
@@ -127,8 +129,9 @@ function reportMissingAddresses(context: TakeoverContext, own: NodeNet, net: Net
     return clearTakeoverAlarm(context, key);
   }
   net.ownAddresses.lackingSince ??= now;
-  if (now >= net.ownAddresses.lackingSince + MISSING_GRACE_MS)
+  if (now >= net.ownAddresses.lackingSince + MISSING_GRACE_MS) {
     raiseTakeoverAlarm(context, key, 'address-missing', { net: net.net, nic: net.active, addresses: problems });
+  }
 }
 
 function findProblem(
@@ -168,14 +171,16 @@ function reportConflicts(context: TakeoverContext, own: NodeNet, net: NetState, 
   const conflicts = claims
     .filter(([address, { reportAt }]) => now >= reportAt && present.some(({ local }) => local === address))
     .map(([address, { mac }]) => ({ address, mac }));
-  if (conflicts[0])
+  if (conflicts[0]) {
     raiseTakeoverAlarm(context, key, 'address-conflict', {
       kind: 'own-address',
       address: conflicts[0].address,
       net: net.net,
       conflicts,
     });
-  else clearTakeoverAlarm(context, key);
+  } else {
+    clearTakeoverAlarm(context, key);
+  }
 }
 
 /** Returns the times at which `watchOwnAddresses` has work without new input. Some may be in the past. */

@@ -30,8 +30,9 @@ export function planIpv4RouteMoves(plan: KernelChangePlan, input: AddressMovePla
   const toDelete: Route[] = [];
   for (const { want, here, olds } of routeMoves(input, 4)) {
     const [old] = olds;
-    if (here) toDelete.push(...olds);
-    else if (
+    if (here) {
+      toDelete.push(...olds);
+    } else if (
       old &&
       olds.length === 1 &&
       hasGateway(want) &&
@@ -105,8 +106,9 @@ function routeMoves(
     if (target.nic === home || !wouldBreakIfup(want)) return { want, here: here.has(text), olds: elsewhere };
     const substitute = substituteRouteFor(want);
     const hasSubstitute = here.has(canonicalRouteText(substitute));
-    if (!expectsIfup && !hasSubstitute && !elsewhere.some(isSubstituteRoute))
+    if (!expectsIfup && !hasSubstitute && !elsewhere.some(isSubstituteRoute)) {
       return { want, here: here.has(text), olds: elsewhere };
+    }
     return { want: substitute, here: hasSubstitute, olds: here.has(text) ? [want, ...elsewhere] : elsewhere };
   });
 }
@@ -158,8 +160,13 @@ export function planAdvertisedRouteCopies(
     readAdvertisedRoutes(target, home).map(({ destination, gateway }) => `${destination} ${gateway}`),
   );
   for (const route of nicConfig.routes) {
-    if (target.nic === home || !isFromRouterAdvertisement(route) || there.has(`${route.destination} ${route.gateway}`))
+    if (
+      target.nic === home ||
+      !isFromRouterAdvertisement(route) ||
+      there.has(`${route.destination} ${route.gateway}`)
+    ) {
       continue;
+    }
     const copy = routeForNic(route, home, target.nic);
     plan.push({ do: 'append-route', route: copy }, { do: 'delete-route', route: copy });
   }

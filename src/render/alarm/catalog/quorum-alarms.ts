@@ -200,11 +200,12 @@ export const QUORUM_ALARMS = {
 } satisfies AlarmEntries;
 
 function describeFailedFencing(facts: AlarmFacts['fencing-failed']): AlarmWords {
-  if ('nodes' in facts)
+  if ('nodes' in facts) {
     return advised(
       `fencing of ${facts.nodes.join(', ')} has not succeeded yet`,
       `To see why, run baton status on the coordinator (${facts.coordinator ?? 'none at present'})`,
     );
+  }
   const parts = facts.failures.map(({ node, error, waiting }): AlarmWords => {
     const text = `${node} could not be fenced: ${error}`;
     if (waiting.length === 0) return { text };

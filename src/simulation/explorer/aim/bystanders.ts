@@ -71,8 +71,9 @@ function bystanders(random: Random): GeneratedClusterAndSchedule {
   let at = SETTLED_AT_MS + Math.round(random.between(0, 400));
   let isNeeded = false;
   if (chance(random, 0.65)) {
-    for (const node of pick(random, [[active], standbys, nodes]))
+    for (const node of pick(random, [[active], standbys, nodes])) {
       injections.push(faultAt(at, diskFault(random, node), 6000));
+    }
     at += Math.round(random.between(1, 600));
   } else if (hasArbiter || standbys.length > 1) {
     injections.push(faultAt(at, hasArbiter ? 'arbiter-off' : `power-off ${standbys.at(-1)!}`, 2 * NOTICED_MS));
@@ -80,8 +81,9 @@ function bystanders(random: Random): GeneratedClusterAndSchedule {
     isNeeded = true;
   }
   // Rule V5: a standby that stops lends its vote only if it was halted. Without the halt, the package may go down.
-  if (isNeeded && chance(random.stream('halt'), 0.75))
+  if (isNeeded && chance(random.stream('halt'), 0.75)) {
     injections.push({ at: at - 1000, do: 'ask', node: active, request: { ask: 'node-halt', node: standbys[0]! } });
+  }
   injections.push(standbyFault(random, at, generated, standbys[0]!, isNeeded));
   return { generated, schedule: buildSchedule(injections, { endsAt: at + 4000, stableForMs: 500 }) };
 }

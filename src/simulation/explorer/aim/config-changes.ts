@@ -84,8 +84,9 @@ function giveAddress(random: Random, file: File): void {
   const address = pick(random, [...ADDRESSES, '10.77.0.111']);
   const to = pick(random, Object.values(file.packages));
   removeAddress(file, address);
-  if (!to.resources.some((it) => it.address === address) && !isIn(file, address))
+  if (!to.resources.some((it) => it.address === address) && !isIn(file, address)) {
     to.resources.push(moved.find((it) => it.address === address) ?? { address, net: 'public' });
+  }
 }
 
 function dropAddress(random: Random, file: File): void {
@@ -94,8 +95,9 @@ function dropAddress(random: Random, file: File): void {
 
 /** Removes the address from its package, unless it is the package's last resource. */
 function removeAddress({ packages }: File, address: string): void {
-  for (const pkg of Object.values(packages))
+  for (const pkg of Object.values(packages)) {
     if (pkg.resources.length > 1) pkg.resources = pkg.resources.filter((it) => it.address !== address);
+  }
 }
 
 function isIn({ packages }: File, address: string): boolean {
@@ -211,23 +213,26 @@ function apply(random: Random): GeneratedClusterAndSchedule {
   const { nodes } = generated;
   const injections: Injection[] = [move(random, nodes, CONFIG_CHANGE_AT_MS - 500)];
   const isCalm = chance(random, 0.15);
-  if (!isCalm && chance(random, 0.3))
+  if (!isCalm && chance(random, 0.3)) {
     injections.push({ at: CONFIG_CHANGE_AT_MS, do: 'slow-disk', node: pick(random, nodes), times: 30 });
+  }
   let at = isCalm ? 2 * CONFIG_CHANGE_AT_MS : CONFIG_CHANGE_AT_MS - 1000;
   for (const name of shuffled(random, [...FILES, 'first']).slice(0, pick(random, [1, 2, 3]))) {
     const node = pick(random, nodes);
     injections.push({ at, do: 'command', node, command: `plan ${name}` });
     at += CONFIG_PLAN_TO_APPLY_DELAY_MS;
     injections.push({ at, do: 'command', node, command: `apply ${name}${chance(random, 0.1) ? ' --confirm 3s' : ''}` });
-    if (chance(random, 0.15))
+    if (chance(random, 0.15)) {
       injections.push({
         at: at + randomOffsetMs(random),
         do: 'command',
         node: pick(random, nodes),
         command: `apply ${pick(random, FILES)}`,
       });
-    for (let n = isCalm ? 0 : pick(random, [0, 1, 1, 2]); n > 0; n--)
+    }
+    for (let n = isCalm ? 0 : pick(random, [0, 1, 1, 2]); n > 0; n--) {
       injections.push(randomInjectionAt(random, generated, at + randomOffsetMs(random)));
+    }
     at += random.between(500, 3500);
   }
   const pauses = !isCalm && chance(random, 0.2) ? { chance: 0.002, maxMs: 1500 } : NO_PROCESS_PAUSES;
@@ -257,16 +262,18 @@ function ownerChanges(random: Random): GeneratedClusterAndSchedule {
     { at, do: 'command', node: asker, command: 'apply moved' },
   ];
   const slowness = pick(random, [1, 1, 10]);
-  if (slowness > 1)
+  if (slowness > 1) {
     for (const node of generated.nodes) injections.push({ at: at - 10, do: 'slow-disk', node, times: slowness });
+  }
   const during = (): Ms => at + random.between(0, 12) * slowness;
   const forMs = (): Ms => pick(random, [400, 1500, 3000]);
   const sourceFaults = ['isolate', 'freeze', 'kill'].map((verb) => `${verb} ${source}`);
   if (chance(random, 0.3)) injections.push(faultAt(at, `kernel-slow ${source} 200ms`, forMs()));
   if (chance(random, 0.7)) injections.push(faultAt(during(), pick(random, sourceFaults), forMs()));
   if (chance(random, 0.3)) injections.push(faultAt(at + 1, `isolate ${destination}`, random.between(300, 600)));
-  if (chance(random, 0.4))
+  if (chance(random, 0.4)) {
     injections.push(faultAt(during(), `${pick(random, ['isolate', 'kill'])} ${COORDINATOR_PLACEHOLDER}`, forMs()));
+  }
   return {
     generated: { ...generated, scenario: { ...generated.scenario, files: { moved } } },
     schedule: buildSchedule(injections),
@@ -280,7 +287,7 @@ function slowRestart(random: Random): GeneratedClusterAndSchedule {
     move(random, generated.nodes, CONFIG_CHANGE_AT_MS - 500),
     faultAt(CONFIG_CHANGE_AT_MS, `slow-restart ${PACKAGE_OWNER_PLACEHOLDER} ${startMs}ms`),
   ];
-  for (let n = pick(random, [1, 2, 3]); n > 0; n--)
+  for (let n = pick(random, [1, 2, 3]); n > 0; n--) {
     injections.push(
       randomInjectionAt(
         random,
@@ -291,5 +298,6 @@ function slowRestart(random: Random): GeneratedClusterAndSchedule {
         ),
       ),
     );
+  }
   return { generated, schedule: buildSchedule(injections, { endsAt: CONFIG_CHANGE_AT_MS + startMs + 3500 }) };
 }

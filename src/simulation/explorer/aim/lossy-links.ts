@@ -46,8 +46,9 @@ const INNOCENT_FAULTS: readonly Draw[] = [
 ];
 
 function generateCluster(random: Random): GeneratedCluster {
-  if (chance(random, 0.15))
+  if (chance(random, 0.15)) {
     return generateRoutedCluster(random, NAME, () => ({ web: { addresses: ['192.0.2.100'] } }), { timing: 'default' });
+  }
   const [nodes, standby] = pickWeighted<[number, boolean]>(random, [
     [4, [2, true]],
     [3, [2, false]],

@@ -69,15 +69,17 @@ function movesOnOldKernels(random: Random): GeneratedClusterAndSchedule {
     topology: { oldKernels: nodes },
   });
   const injections: Injection[] = [movePackageAt(CLUSTER_FORMED_BY_MS, 'first')];
-  for (let n = 1; n < 4; n++)
+  for (let n = 1; n < 4; n++) {
     injections.push(
       movePackageAt(
         CLUSTER_FORMED_BY_MS + n * 700 + random.between(0, 300),
         pick(random, ['first', 'second', 'third']),
       ),
     );
-  if (chance(random, 0.4))
+  }
+  if (chance(random, 0.4)) {
     injections.push(faultAt(CLUSTER_FORMED_BY_MS + 2500, 'isolate second', FAULT_DURATION_UNTIL_RECOVERY_MS));
+  }
   return { generated, schedule: buildSchedule(injections) };
 }
 

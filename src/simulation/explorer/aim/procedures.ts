@@ -147,9 +147,17 @@ function secondPowerCut(random: Random): GeneratedClusterAndSchedule {
   bootAndForce(forced).powerOff(forced);
   const others = site.off.filter((name) => name !== forced);
   const variant = random.stream('variant');
-  if (chance(variant, 0.4))
-    bootAndForce(pick(variant, others.filter((name) => name !== ARBITER))); // prettier-ignore
-  else for (const name of others) site.boot(name);
+  if (chance(variant, 0.4)) {
+    bootAndForce(
+      pick(
+        variant,
+        others.filter((name) => name !== ARBITER),
+      ),
+    );
+  } else // prettier-ignore
+  {
+    for (const name of others) site.boot(name);
+  }
   site.wait(randomDuration(random, [10, 5000])).boot(forced);
   if (chance(variant, 0.6)) {
     const forMs = randomDuration(variant, [500, 3000]);
@@ -179,11 +187,12 @@ function nodeReplacement(random: Random): GeneratedClusterAndSchedule {
   if (chance(random, 0.5)) site.powerOff(replaced);
   else site.shutDown(replaced);
   site.wait(randomDuration(random, [1200, FAILOVER_MS])).confirmFenced();
-  if (chance(random, 0.6))
+  if (chance(random, 0.6)) {
     site
       .wait(300)
       .command(`node remove ${replaced}`)
       .wait(randomDuration(random, [300, FAILOVER_MS]));
+  }
   site.inject(`disk-lost ${replaced}`);
   bootWithLateLinks(random, site, [replaced]);
   site.wait(1500).endMaintenance().wait(VOTERS_SETTLE_MS);

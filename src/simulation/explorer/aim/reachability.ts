@@ -50,8 +50,9 @@ function generateFaults(random: Random, generated: GeneratedCluster, network: Ne
   if (cause === 'service') return affected.map((node) => `service-off ${node} web`);
   if (cause === 'probes') return [`block-checks ${pick(random, nodes.slice(1))}`];
   if (network === 'provider') return ['swap-provider-ids alpha beta'];
-  if (network === 'bridged')
+  if (network === 'bridged') {
     return [pick(random, ['ignore-announcements router', `static-neighbor router ${addresses[0]}`])];
+  }
   return chance(random, 0.5)
     ? affected.map((node) => `bgp-off ${node}`)
     : [`stale-route ${addresses[0]} ${pick(random, nodes)}`];
@@ -79,8 +80,9 @@ function unreachable(random: Random): GeneratedClusterAndSchedule {
     isMild && chance(random, 0.4)
       ? [faultAt(0, 'block-probes', at + forMs)]
       : generateFaults(random, generated, network, cause).map((fault) => faultAt(at, fault, forMs));
-  if ((cause === 'path' && network === 'bridged') || chance(random, 0.4))
+  if ((cause === 'path' && network === 'bridged') || chance(random, 0.4)) {
     injections.push(generateChange(random, generated, at + randomDuration(random, [100, 5000]), isMild));
+  }
   return { generated, schedule: buildSchedule(injections, { isMild, endsAt: at + forMs, stableForMs: 500 }) };
 }
 

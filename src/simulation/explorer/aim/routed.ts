@@ -139,8 +139,9 @@ function generateSchedule(
   const faults = injections.filter((it) => it.do === 'inflict');
   // Setting an interface down removes its default route. baton restores that route a second after the link is back, but
   // only if the same run of the daemon has seen it.
-  if (faults.some(({ fault }) => ENDS_DAEMON.test(fault)))
+  if (faults.some(({ fault }) => ENDS_DAEMON.test(fault))) {
     for (const it of faults) it.fault = it.fault.replace('admin-down', 'cut');
+  }
   const isRouteLost = faults.some(({ fault }) => fault.startsWith('admin-down'));
   return buildSchedule(injections, {
     pauses: { effect: pauses, gate: pauses },

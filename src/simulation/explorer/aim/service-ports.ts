@@ -70,8 +70,9 @@ function servicePorts(random: Random): GeneratedClusterAndSchedule {
   const at = Math.round(PROVEN_BY_MS + random.between(0, 2000));
   const forMs = chance(random, 0.8) ? LASTING_MS : randomDuration(random, [300, 8000]);
   const injections = generateFaults(random, generated, cause, port).map((fault) => faultAt(at, fault, forMs));
-  if (chance(random, 0.4))
+  if (chance(random, 0.4)) {
     injections.push(generateChange(random, generated, at + randomDuration(random, [100, 5000]), isMild));
+  }
   return { generated, schedule: buildSchedule(injections, { isMild, endsAt: at + forMs, stableForMs: 500 }) };
 }
 

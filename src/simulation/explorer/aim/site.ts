@@ -134,9 +134,11 @@ export class Site {
   /** Runs `node run` for each running node that was halted or removed. */
   endMaintenance(): this {
     const commands = this.#injections.flatMap((it) => (it.do === 'command' ? it.command : []));
-    for (const name of this.running)
-      if (commands.includes(`node halt ${name}`) || commands.includes(`node remove ${name}`))
+    for (const name of this.running) {
+      if (commands.includes(`node halt ${name}`) || commands.includes(`node remove ${name}`)) {
         this.command(`node run ${name}`).wait(100);
+      }
+    }
     return this;
   }
 

@@ -73,10 +73,11 @@ function peerReturnsToLastNode(random: Random): GeneratedClusterAndSchedule {
     ...betaAwayUntil(random, backAt),
     faultAt(ALONE_BY_MS, `${pick(random, ['freeze', 'kill'])} alpha`, forMs),
   ];
-  if (chance(random, 0.4) && forMs !== FAULT_DURATION_UNTIL_RECOVERY_MS)
+  if (chance(random, 0.4) && forMs !== FAULT_DURATION_UNTIL_RECOVERY_MS) {
     injections.push(
       faultAt(ALONE_BY_MS + forMs + random.between(1, 300), 'freeze alpha', FAULT_DURATION_UNTIL_RECOVERY_MS),
     );
+  }
   return { generated, schedule: buildSchedule(injections, { endsAt: ALONE_BY_MS + 4500 }) };
 }
 

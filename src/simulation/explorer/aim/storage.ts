@@ -136,8 +136,9 @@ function draw(random: Random): GeneratedClusterAndSchedule {
     timeout: pick(random, ['300ms', '1500ms', '1500ms', '12s']),
   });
   const injections: Injection[] = [];
-  for (let n = pick(random, [1, 2, 2, 3]), at = FROM_MS; n > 0; n--, at += randomDuration(random, [50, 4000]))
+  for (let n = pick(random, [1, 2, 2, 3]), at = FROM_MS; n > 0; n--, at += randomDuration(random, [50, 4000])) {
     injections.push(...generateInjections(random, generated, at));
+  }
   const endsAt = Math.max(
     ...injections.map((injection) => injection.at + (('healAfterMs' in injection && injection.healAfterMs) || 500)),
   );
@@ -174,10 +175,11 @@ function heldMount(random: Random): GeneratedClusterAndSchedule {
   const cause = pick(random, ['stop', 'isolate', 'kill', 'freeze', 'restart']);
   const injections: Injection[] = [faultAt(FROM_MS, 'program-mount-held alpha db', heldMs)];
   if (chance(random, 0.6)) injections.push({ at, do: 'command', node: 'awake', command: 'package move db' });
-  if (injections.length === 1 || chance(random, 0.4))
+  if (injections.length === 1 || chance(random, 0.4)) {
     injections.push(
       faultAt(at + randomDuration(random, [5, 1500]), `${cause} alpha`, cause === 'restart' ? undefined : 4000),
     );
+  }
   return {
     generated,
     schedule: buildSchedule(injections, { endsAt: FROM_MS + Math.max(heldMs, 6500) }),

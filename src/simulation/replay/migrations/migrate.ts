@@ -47,14 +47,16 @@ export function migrateRecordedState(state: NodeState, options: NodeOptions): No
     known.facts = { ...NO_FACTS, ...known.facts };
     known.trial ??= noTrial();
     if (known.clients === undefined) continue;
-    for (const port of Object.values(known.clients.ports))
+    for (const port of Object.values(known.clients.ports)) {
       fillMissing(port, newPort(port, port.origin, port.usedAt), 1);
+    }
     fillMissing(known.clients.summary, emptySummary());
   }
   for (const session of Object.values(state.health.sessions)) fillMissing(session, newSession());
   for (const peer of Object.values(state.membership.peers)) fillMissing(peer, initialMembershipPeer());
-  if (state.membership.election.role === 'coordinator')
+  if (state.membership.election.role === 'coordinator') {
     fillMissing(state.membership.election, { prepared: [], released: [], withheld: [] });
+  }
   convertSentences(state, options);
   copyFactsFromAlarms(state);
   return state;

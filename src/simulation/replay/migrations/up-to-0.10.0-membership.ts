@@ -65,12 +65,13 @@ export function convertFlatMembership({ membership }: NodeState): void {
   move(old['lastStep'] ?? {}, 'lease', 'hasLease');
   // No decision ever depended on this field.
   delete old['wasBlank'];
-  for (const [group, names] of Object.entries(MOVED))
+  for (const [group, names] of Object.entries(MOVED)) {
     for (const [from, to] of Object.entries(names)) {
       if (!(from in old)) continue;
       ((old[group] ??= {}) as Fields)[to] = old[from];
       delete old[from];
     }
+  }
   renameNestedFields(membership);
 }
 

@@ -17,8 +17,9 @@ function renameInHealth(health: NodeState['health']): void {
   move(health, 'waysOut', 'defaultRoutes');
   move(health.checks ?? {}, 'told', 'peerResults');
   for (const session of Object.values(health.sessions)) move(session, 'wordAt', 'lastMessageAt');
-  for (const { reports } of Object.values(health.nets))
+  for (const { reports } of Object.values(health.nets)) {
     for (const report of Object.values(reports)) move(report, 'words', 'entries');
+  }
 }
 
 function renameInTakeover(takeover: NodeState['takeover']): void {
@@ -33,14 +34,16 @@ function renameInTakeover(takeover: NodeState['takeover']): void {
 
 function renameInReachability({ probes, packages }: NodeState['reachability']): void {
   for (const probe of probes ?? []) move(probe, 'told', 'peerResults');
-  for (const { clients } of Object.values(packages))
+  for (const { clients } of Object.values(packages)) {
     for (const port of Object.values(clients?.ports ?? {})) move(port, 'told', 'peerResults');
+  }
 }
 
 function renameInReconfig(reconfig: NodeState['reconfig']): void {
   move(reconfig, 'word', 'ownReport');
   move(reconfig, 'words', 'peerReports');
   for (const text of Object.values(reconfig.texts ?? {})) move(text, 'leaves', 'chunks');
-  for (const owner of [...reconfig.pendingRequests, reconfig.watch?.back, reconfig.draftCheck])
+  for (const owner of [...reconfig.pendingRequests, reconfig.watch?.back, reconfig.draftCheck]) {
     move(owner ?? {}, 'survey', 'validation');
+  }
 }

@@ -10,6 +10,7 @@ export function renameStagesOf0110(state: NodeState): void {
 
 /** Version 0.11.0 recorded the time of a package's last failover but one, which only its rule for groups used. */
 export function dropFieldsOf0110({ placement }: NodeState): void {
-  for (const series of [placement.failovers, placement.probeFailovers, placement.optionalMoves])
+  for (const series of [placement.failovers, placement.probeFailovers, placement.optionalMoves]) {
     for (const count of Object.values(series ?? {})) take(count, 'previousAt');
+  }
 }

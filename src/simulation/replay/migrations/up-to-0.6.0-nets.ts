@@ -4,8 +4,9 @@ import { initialNetState, type NetState, type PendingNetChange } from '../../../
 import { copy, type Fields } from './fields.js';
 
 export function convertFlatNets({ takeover }: NodeState): void {
-  for (const [name, old] of Object.entries(takeover.nets))
+  for (const [name, old] of Object.entries(takeover.nets)) {
     if (!('progress' in old)) takeover.nets[name] = convertNet(old);
+  }
 }
 
 function convertNet(old: Fields): NetState {
@@ -32,10 +33,11 @@ function convertNet(old: Fields): NetState {
   };
   if (change) net.progress.phase = { is: 'changing', change };
   else if (unseen.length > 0) net.progress.phase = { is: 'observing', nics: unseen, since: unseenSince };
-  if (linkLost)
+  if (linkLost) {
     net.linkLoss =
       linkLost.backAt === null
         ? { is: 'down' }
         : { is: linkLost.looked ? 'observed' : 'back', backAt: linkLost.backAt };
+  }
   return net;
 }

@@ -5,9 +5,11 @@ import type { PingTargetTracker } from '../../../core/health/targets/target-stat
 import { copy, type Fields } from './fields.js';
 
 export function convertFlatTargets({ health }: NodeState): void {
-  for (const { targets } of Object.values(health.nics))
-    for (const [address, old] of Object.entries(targets))
+  for (const { targets } of Object.values(health.nics)) {
+    for (const [address, old] of Object.entries(targets)) {
       if (!('contact' in old)) targets[address] = convertTarget(old);
+    }
+  }
 }
 
 function convertTarget(old: Fields): PingTargetTracker {
@@ -22,7 +24,7 @@ function convertTarget(old: Fields): PingTargetTracker {
     : { is: old['shunsEchoes'] ? 'doubted' : 'trusted', ignored: Number(old['ignoredPings'] ?? 0) };
   copy(probes, old, 'answersUnowned');
   if (old['requestedAt'] !== undefined) probes.last = copy({ at: Number(old['requestedAt']) }, old, 'sender');
-  if (old['byProbe'])
+  if (old['byProbe']) {
     probes.role = copy(
       { is: 'addressless', isSilenceEvidence: false },
       old,
@@ -30,5 +32,6 @@ function convertTarget(old: Fields): PingTargetTracker {
       'followsHolder',
       'waitingPace',
     );
+  }
   return target;
 }

@@ -17,9 +17,11 @@ export function renameFieldsOf080({ membership, takeover }: NodeState): void {
 
 /** Versions up to 0.8.0 kept some facts only as alarms. This function copies them into the fields that now hold them. */
 export function copyFactsFromAlarms({ health, membership, takeover }: NodeState): void {
-  if (health.ignoredPeers.length === 0)
-    for (const { what, about } of Object.values(health.alarms))
+  if (health.ignoredPeers.length === 0) {
+    for (const { what, about } of Object.values(health.alarms)) {
       if (isIgnoredPeerCause(what)) health.ignoredPeers.push({ node: about.node!, cause: what });
+    }
+  }
   for (const [key, route] of Object.entries(health.defaultRoutes)) {
     [route.family, route.table] = key.split(' ').map(Number) as [4 | 6, number];
     if (`no-way-out ${key}` in health.alarms) route.hasFailed = true;
@@ -30,10 +32,13 @@ export function copyFactsFromAlarms({ health, membership, takeover }: NodeState)
   if ('disk-test-failed' in alarms) diskTestFailed(fitness);
   if ('dual' in alarms) Object.assign(campaign, { rivalSince: alarms['dual'].since });
 
-  for (const [id, conflict] of Object.entries(takeover.floating.rivals))
+  for (const [id, conflict] of Object.entries(takeover.floating.rivals)) {
     if (`conflict ${id}` in takeover.alarms) conflict.involvesForeignHost = true;
-  for (const [key, claim] of Object.entries(takeover.provider?.claims ?? {}))
+  }
+  for (const [key, claim] of Object.entries(takeover.provider?.claims ?? {})) {
     if (`provider-failing ${key}` in takeover.alarms) claim.isFailing = true;
-  for (const [account, test] of Object.entries(takeover.provider?.tests ?? {}))
+  }
+  for (const [account, test] of Object.entries(takeover.provider?.tests ?? {})) {
     if (`provider-test ${account}` in takeover.alarms) test.isFailing = true;
+  }
 }

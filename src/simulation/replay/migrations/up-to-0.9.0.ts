@@ -14,8 +14,9 @@ export function renameFieldsOf090({ health, reconfig }: NodeState): void {
   }
   if (reconfig === undefined) return;
   move(reconfig, 'commandTrial', 'commandTest');
-  for (const report of [reconfig.known, reconfig.ownReport, ...Object.values(reconfig.peerReports ?? {})])
+  for (const report of [reconfig.known, reconfig.ownReport, ...Object.values(reconfig.peerReports ?? {})]) {
     move(report ?? {}, 'isOnTrial', 'isOnProbation');
+  }
 }
 
 export interface FlatNicQuality extends Fields, LossFindings, Pick<NicQuality, 'pairs' | 'witness'> {
@@ -26,12 +27,16 @@ export interface FlatNicQuality extends Fields, LossFindings, Pick<NicQuality, '
 
 /** Converts the flat record that versions up to 0.9.0 kept of each NIC's quality into the parts that each mechanism now owns. */
 export function convertFlatQuality({ health }: NodeState): void {
-  for (const { nics } of Object.values(health.quality?.nets ?? {}))
-    for (const [name, old] of Object.entries<object>(nics))
+  for (const { nics } of Object.values(health.quality?.nets ?? {})) {
+    for (const [name, old] of Object.entries<object>(nics)) {
       if (!('avoidance' in old)) nics[name] = convertNic(old as FlatNicQuality);
-  for (const { verdict } of Object.values(health.nics))
-    if (verdict.loss?.state === 'lossy' && 'isTrial' in verdict.loss)
+    }
+  }
+  for (const { verdict } of Object.values(health.nics)) {
+    if (verdict.loss?.state === 'lossy' && 'isTrial' in verdict.loss) {
       verdict.loss = { state: 'standby-test', to: verdict.loss.cleaner[0]! };
+    }
+  }
 }
 
 function convertNic(old: FlatNicQuality): NicQuality {

@@ -87,7 +87,7 @@ function findDifferences(
 ): { differences: Difference[] } & Pick<AuditComparison, 'uncompared'> {
   const differences: Difference[] = [];
   const uncompared: AuditComparison['uncompared'] = [];
-  for (const caseResult of casesOf(now))
+  for (const caseResult of casesOf(now)) {
     for (const subject of subjectsOf(caseResult).filter((it) => twins.isCompared(it))) {
       const formerSubject = twins.formerName('package', subject);
       const counterparts = twins.counterpartsOf(caseResult, subject);
@@ -101,6 +101,7 @@ function findDifferences(
       if (former !== undefined) differences.push({ caseResult, former, subject, formerSubject });
       else uncompared.push({ fault: faultLine(caseResult), subject, afterMs: finiteMedian([afterMs]) });
     }
+  }
   return { differences, uncompared };
 }
 

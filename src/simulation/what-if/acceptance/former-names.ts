@@ -136,8 +136,9 @@ export function findFormerNames(
   pair('target', pingTargetAddresses(cluster), pingTargetAddresses(earlier));
   record('target', pairOwnTargets(now, before, formerName));
   record('nic', pairNics(now, before, formerName));
-  for (const nic of nicsOnNets(cluster, namesOf(cluster.nets)))
+  for (const nic of nicsOnNets(cluster, namesOf(cluster.nets))) {
     record('card', [[cardOf(nic), cardOf(formerName('nic', nic))]]);
+  }
   pair('switch', Object.keys(now.wiring.switches), Object.keys(before.wiring.switches), (name, former) =>
     overlap(
       now.wiring.switches[name]!.nics.map((nic) => formerName('nic', nic)),

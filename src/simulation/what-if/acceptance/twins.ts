@@ -23,8 +23,9 @@ export class Twins {
     const formerHolders = holdersIn(before.report.singles);
     for (const [subject, node] of Object.entries(holdersIn(now.report.singles))) {
       const former = formerHolders[this.formerName('package', subject)];
-      if (former !== undefined)
+      if (former !== undefined) {
         this.#bySubject.set(subject, findFormerNames(now.situation, before.situation, { node, former }));
+      }
     }
   }
 

@@ -32,8 +32,9 @@ describe('with bondPorts: steer', () => {
 
   test('the losses of a port that was left do not count against the bond', async () => {
     const { play, events } = await start();
-    for (const fault of ['both alpha.eth0', 'out alpha.eth1', 'in alpha.eth0', 'both alpha.eth1'])
+    for (const fault of ['both alpha.eth0', 'out alpha.eth1', 'in alpha.eth0', 'both alpha.eth1']) {
       await play(`drop ${fault}`, 'wait 1.5', `heal drop ${fault}`, 'wait 1.5');
+    }
     expect(events('port-steered')).toHaveLength(4);
     expect(events('package').filter(({ node }) => node === 'beta')).toEqual([]);
   });

@@ -13,9 +13,10 @@ export type Step = string | ((lab: SimulatorLab) => void);
 function dropInSwitches(lab: SimulatorLab, ports: RegExp, isDropped: (frame: Frame) => boolean): void {
   for (const [name, port] of lab.network.ports) {
     const send = port.cable!.send.bind(port.cable);
-    if (ports.test(name))
+    if (ports.test(name)) {
       port.cable!.send = (from, frame, hops) =>
         from === port && isDropped(frame) ? undefined : send(from, frame, hops);
+    }
   }
 }
 

@@ -158,8 +158,9 @@ describe('in a pair without a quorum', () => {
       const receive = port.receive.bind(port);
       port.receive = (frame, hops) => {
         const arp = frame.etherType === ETHERTYPE_ARP ? frame.bytes : undefined;
-        if (arp?.subarray(28, 32).join('.') === VIRTUAL_IP && arp.subarray(38, 42).join('.') === VIRTUAL_IP)
+        if (arp?.subarray(28, 32).join('.') === VIRTUAL_IP && arp.subarray(38, 42).join('.') === VIRTUAL_IP) {
           senders.add(nic);
+        }
         receive(frame, hops);
       };
     }

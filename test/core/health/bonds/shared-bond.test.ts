@@ -32,8 +32,9 @@ class BondedFabric extends Fabric {
       action.kind === 'send-frame' &&
       this.backupVlans.includes(action.nic) &&
       !this.card(`alpha/${action.nic}`).dropOut
-    )
+    ) {
       host.handleInput({ kind: 'port-frame-received', nic: action.nic, port: 'eth1', bytes: action.bytes });
+    }
   }
 }
 

@@ -185,8 +185,9 @@ describe('both nodes raise an alarm when their clock rates differ by more than l
       pair.run(180_000);
       const [ofBeta] = Object.values(pair.alpha.state.alarms);
       const [ofAlpha] = Object.values(pair.beta.state.alarms);
-      if (says === null) expect([ofBeta, ofAlpha, ...pair.alpha.told]).toEqual([undefined, undefined]);
-      else {
+      if (says === null) {
+        expect([ofBeta, ofAlpha, ...pair.alpha.told]).toEqual([undefined, undefined]);
+      } else {
         expect(ofBeta).toMatchObject({ what: 'clock-rate', text: expect.stringMatching(says[0]) as string });
         expect(ofAlpha).toMatchObject({ what: 'clock-rate', text: expect.stringMatching(says[1]) as string });
       }

@@ -105,8 +105,9 @@ describe('the connectivity matrix in heartbeats', () => {
       '0001010002' + '01012c02' + '0000000c' + '0003ffff',
     ]);
     expect(decodeConnectivityReport(bytes)).toEqual(said);
-    for (let length = 0; length < bytes.length; length++)
+    for (let length = 0; length < bytes.length; length++) {
       expect(decodeConnectivityReport(bytes.subarray(0, length))).toBe(null);
+    }
     expect(decodeConnectivityReport(Uint8Array.of(...bytes, 0))).toBe(null);
   });
 

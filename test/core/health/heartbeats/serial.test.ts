@@ -130,8 +130,9 @@ describe('the serial line as a heartbeat path', () => {
     const wire = settledWithSerial();
     wire.loses = () => true;
     for (let beat = 0; beat < 60; beat++) {
-      for (let index = 0; index < 4; index++)
+      for (let index = 0; index < 4; index++) {
         wire.peers['alpha']!.sendHeartbeat('beta', [{ kind: PART_KIND.piece, bytes: new Uint8Array(850).fill(index) }]);
+      }
       wire.peers['alpha']!.sendHeartbeat('beta', [{ kind: PART_KIND.append, bytes: new Uint8Array(30) }]);
       wire.run(200);
     }

@@ -85,13 +85,14 @@ describe('a suspected interface first asks the hosts that it knows', () => {
       topology.trunks.push('lan-host');
       topology.nodes['beta']!['eth0'] = 'host';
       topology.clients = { client };
-      for (let i = 0; i < count; i++)
+      for (let i = 0; i < count; i++) {
         topology.clients[`guest${i}`] = {
           ...client,
           switch: 'host',
           addresses: [`10.77.0.${20 + i}/24`],
           probes: ['10.77.0.100'],
         };
+      }
     });
     const { clients, hosts } = site.lab.network;
     const meetClient = () => {

@@ -15,7 +15,8 @@ test.each([
   { why: 'a removed device has no readings', received: [0, 50, 100], laterMs: 5000, rx: undefined },
 ])('packet rates: $why', ({ received, rx, lagMs = 0, laterMs = 0 }) => {
   const samples: PacketSample[] = [];
-  for (const [i, count] of received.entries())
+  for (const [i, count] of received.entries()) {
     recordPacketSample(samples, { at: 500 * i, rx: count, tx: 2 * i }, lagMs);
+  }
   expect(packetRates(samples, 500 * received.length + laterMs)).toEqual(rx === undefined ? undefined : { rx, tx: 4 });
 });

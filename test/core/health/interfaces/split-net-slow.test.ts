@@ -46,8 +46,9 @@ test.each(['alpha', 'beta'])('a split that cuts off %s is one critical problem u
   const notifiers = new SimulatedNotifiers(lab, ['alpha', 'beta']);
   await play(10);
   await play(UPLINK, 45);
-  for (const seen of [problems('alpha'), problems('beta'), problems('alpha', 'beta')])
+  for (const seen of [problems('alpha'), problems('beta'), problems('alpha', 'beta')]) {
     expect(seen).toEqual(['critical net-split']);
+  }
   const { person, program } = notifiers.delivered;
   expect(person.filter(({ severity }) => severity !== 'info')).toMatchObject([
     { severity: 'critical', subject: expect.stringContaining('lan is split') as string },

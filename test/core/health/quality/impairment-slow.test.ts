@@ -183,10 +183,11 @@ describe('a NIC that fails one kind of traffic', () => {
 
   test('a repaired primary recovers although a filter has begun to drop all poll frames', async () => {
     const { lab, inject, heal, wait, moves } = await start(STANDBYS);
-    for (const nic of ALL_NICS)
+    for (const nic of ALL_NICS) {
       lab.network.ports
         .get(nic)!
         .cable!.droppedKinds.add({ towards: 1, matches: (it) => it.etherType === ETHERTYPE_POLL });
+    }
     await inject(['cut alpha.eth0']);
     await wait(3);
     await heal(['cut alpha.eth0']);

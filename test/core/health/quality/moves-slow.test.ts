@@ -231,8 +231,9 @@ describe('without a standby interface', { tags: 'release' }, () => {
     await stays.inject('loss 20% alpha.eth0 out');
     expect(await stays.nextMove(15)).toBeUndefined();
     expect(await stays.alarm()).toMatch(/run: baton package move web --to beta$/);
-    for (const node of THREE)
+    for (const node of THREE) {
       expect(serviceStates(await stays.status(node))).toMatchObject([{ state: 'degraded', cause: 'network' }]);
+    }
     const moves = await start(network({ nodes: THREE, web: { ...WITH_PROGRAM, reachability: { failover: true } } }));
     await moves.inject('loss 20% alpha.eth0 out');
     expect(await moves.nextMove(15)).toBe('lossy-link beta');

@@ -36,8 +36,9 @@ async function expectEveryHostToName(
   fault: { kind: string } & Record<string, unknown>,
 ): Promise<void> {
   const until = lab.now() + 60_000;
-  for (const host of names)
+  for (const host of names) {
     while (lab.now() < until && (await quality(host)).faults[0]?.kind !== fault.kind) await wait(1);
+  }
   await wait(2);
   for (const host of names) expect((await quality(host)).faults, host).toMatchObject([{ state: 'lossy', ...fault }]);
 }

@@ -414,7 +414,8 @@ describe('mutated and forged datagrams', () => {
       'not-for-us',
       'wrong-net',
       'unknown-node',
-    ])
+    ]) {
       expect(reasons).toContain(`heartbeat-${reason}`);
+    }
   }, 3_600_000);
 });

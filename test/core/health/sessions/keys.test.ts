@@ -27,11 +27,12 @@ let alpha: HeartbeatNode;
 const keyNumber = (key: string): number => parseInt(key, 16);
 
 function read(node: string, keys: string[], trouble?: string): void {
-  for (const key of keys)
+  for (const key of keys) {
     ring.add(key, () => ({
       seal: createInsecureAuthenticator(keyNumber(key)),
       cipher: createInsecureCipher(keyNumber(key)),
     }));
+  }
   wire.peers[node]!.handleInput({ kind: 'keys-read', keys, ...(trouble !== undefined && { trouble }) });
 }
 

@@ -60,8 +60,9 @@ describe('invalid input has no effect (S5)', () => {
       .filter((it) => it.from === 'beta/eth1' && it.to === 'alpha/eth1' && it.at > deafFrom);
     const old = later.filter((it) => it.at < fabric.now - 3 * DEFAULT_TIMING.pollMs);
     expect(old.length).toBeGreaterThan(10);
-    for (const { bytes } of old)
+    for (const { bytes } of old) {
       expect(inject(fabric, 'eth0', bytes)).toEqual({ out: [], dropped: ['poll-stale'], same: true });
+    }
   });
 
   it("a node's own reflected link poll frame is dropped as a loop, and one from its daemon's previous run is dropped as foreign", () => {

@@ -21,9 +21,11 @@ function running(
 
 /** Partitions the nodes in `side` from all other nodes. Every node still reaches the arbiter. */
 function apart(simulation: MembershipSimulation, side: readonly SimNode[]): void {
-  for (const one of side)
-    for (const other of simulation.nodes.filter((node) => !side.includes(node)))
+  for (const one of side) {
+    for (const other of simulation.nodes.filter((node) => !side.includes(node))) {
       simulation.cut.add(`${one.name}>${other.name}`).add(`${other.name}>${one.name}`);
+    }
+  }
 }
 
 describe.each([1, 2, 3])('seed %i', (seed) => {
@@ -37,8 +39,9 @@ describe.each([1, 2, 3])('seed %i', (seed) => {
       simulation.runUntil(simulation.t + 2500);
       expect(simulation.holder('web')).toBe(other!.name);
       const ends = simulation.stat['lease'];
-      for (const end = simulation.t + 15_000; simulation.t < end; simulation.runUntil(simulation.t + 100))
+      for (const end = simulation.t + 15_000; simulation.t < end; simulation.runUntil(simulation.t + 100)) {
         expect(simulation.holder('web')).toBe(other!.name);
+      }
       expect(simulation.stat['lease']).toBe(ends);
     },
   );
@@ -53,8 +56,9 @@ describe.each([1, 2, 3])('seed %i', (seed) => {
       first.crash(false);
       first.start();
       first.health.reach = 'none';
-      for (const end = simulation.t + 15_000; simulation.t < end; simulation.runUntil(simulation.t + 100))
+      for (const end = simulation.t + 15_000; simulation.t < end; simulation.runUntil(simulation.t + 100)) {
         expect(simulation.holder('web')).toBe(others[0]!.name);
+      }
     },
   );
 
@@ -66,8 +70,9 @@ describe.each([1, 2, 3])('seed %i', (seed) => {
       for (const { health } of simulation.nodes) health.reach = 'none';
       apart(simulation, [first]);
       simulation.runUntil(simulation.t + 3000);
-      for (const end = simulation.t + 6000; simulation.t < end; simulation.runUntil(simulation.t + 100))
+      for (const end = simulation.t + 6000; simulation.t < end; simulation.runUntil(simulation.t + 100)) {
         expect(simulation.holder('web')).toBe(first.name);
+      }
       other!.health.reach = 'well';
       simulation.runUntil(simulation.t + 3500);
       expect(simulation.holder('web')).toBe(other!.name);
@@ -93,8 +98,9 @@ describe.each([1, 2, 3])('seed %i', (seed) => {
       others[0]!.crash(true);
       simulation.runUntil(simulation.t + (seed === 1 ? 100 : 4000));
       first.health.reach = 'none';
-      for (const end = simulation.t + 6000; simulation.t < end; simulation.runUntil(simulation.t + 50))
+      for (const end = simulation.t + 6000; simulation.t < end; simulation.runUntil(simulation.t + 50)) {
         if (simulation.t > 7200) expect(simulation.holder('web')).toBe(first.name);
+      }
     },
   );
 });

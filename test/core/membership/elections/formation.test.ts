@@ -174,8 +174,9 @@ describe('forced start', () => {
   test('a forced start is refused with an explanation if a voter has been reachable for a while without an election', () => {
     const bench = new MembershipBench();
     const hearUntil = (now: number): void => {
-      for (let t = bench.now; t < now; t += 500)
+      for (let t = bench.now; t < now; t += 500) {
         bench.wakeUntil(t).receiveHeader('beta', { version: makeVersion(0, 0) });
+      }
     };
     hearUntil(5000);
     expect(force(bench)).toBeNull();
@@ -379,11 +380,13 @@ describe('the arbiter', () => {
       for (const until = bench.now + ms; bench.now < until;) {
         bench.wakeUntil(bench.now + 20);
         const { question } = bench.state.arbiter!;
-        if (question?.request.ask === 'read') again(bench, 6, { term: 1 });
-        else if (question?.request.ask === 'write' && isFull)
+        if (question?.request.ask === 'read') {
+          again(bench, 6, { term: 1 });
+        } else if (question?.request.ask === 'write' && isFull) {
           bench.answerArbiter({ outcome: 'unknown', text: 'database space exceeded' });
-        else if (question?.request.ask === 'write')
+        } else if (question?.request.ask === 'write') {
           bench.answerArbiter({ outcome: 'done', stamp: stamp(7), record: question.request.record });
+        }
         bench.receiveAnswer('beta', bench.now, makeVersion(1, 1));
       }
     };

@@ -80,8 +80,9 @@ describe('P4: a node that is rolled back', () => {
     async (fault) => {
       const { inject, wait, runId } = await startWithSnapshot('three nodes', 'beta');
       const before = runId();
-      if (fault.startsWith('copy'))
+      if (fault.startsWith('copy')) {
         allowViolation('S5', 'The checker does not watch a clone, and takes its authentic messages for forged ones.');
+      }
       await inject(fault);
       await wait(6);
       expect(runId()).toBe(before);

@@ -63,7 +63,7 @@ export function coordinatorIn(situation: Situation): MembershipContext {
   };
   if (situation.isInMaintenance) clusterState.orders.kept = { phase: 'on', nodes: ['beta'] };
   Object.assign(state.record, { document: clusterState });
-  if (betaFenced)
+  if (betaFenced) {
     state.fencing.nodes['beta'] = {
       does: 'fence',
       phase: 'done',
@@ -71,6 +71,7 @@ export function coordinatorIn(situation: Situation): MembershipContext {
       isGranted: false,
       ...betaFenced,
     } as FenceOperation;
+  }
   if (handover) election[handover] = ['web 1.1'];
   if (situation.isFollower) abandonRole(state);
   if (situation.kind) Object.assign(state, { kind: situation.kind });

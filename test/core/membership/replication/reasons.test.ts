@@ -89,8 +89,9 @@ describe('placement reasons', () => {
   it.each(['probe-failed', 'moved-back'])('packages that stop for the cause %s keep it when room is short', (cause) => {
     const names = Array.from({ length: 60 }, (_, i) => `p${i}`);
     let clusterState = documentWith(Object.fromEntries(names.map((name) => [name, 'alpha'])));
-    for (const name of names)
+    for (const name of names) {
       clusterState = moved(clusterState, { [name]: 'alpha' }, { cause, text: `${name} ${'x'.repeat(500)}` }, 'halt');
+    }
     clusterState = moved(clusterState, { p0: 'beta' }, LOST);
     expect(JSON.stringify(clusterState).length).toBeLessThanOrEqual(clusterStateBytesMax(clusterOf(names)));
     expect(placementReasons(clusterState, 'p0')).toEqual([{ ...LOST, from: 'alpha' }]);

@@ -48,7 +48,7 @@ function wanted({
   const bench = new MembershipBench({ mode, record: { term: 1, document: clusterState } });
   const { state, env, now } = bench;
   if (state.arbiter) Object.assign(state.arbiter, { storageId: arbiter, answeredAt: seenAt });
-  for (const name of left)
+  for (const name of left) {
     state.peers[name] = {
       health: 'left',
       header: null,
@@ -60,6 +60,7 @@ function wanted({
       aliveAt: -1e15,
       steadyAt: -1e15,
     };
+  }
   const answered = Object.fromEntries(
     answer.map((it) => {
       const storageId = it.endsWith("'") ? OTHER : STORAGE_IDS[it]!;
@@ -296,8 +297,9 @@ describe('V2, V3: timing and steps of a voter change', () => {
     expect(votersOf(bench)).toEqual({ next: 'alpha beta gamma' });
     for (let t = bench.now + 50; t <= now + 5000; t += 50) {
       bench.wakeUntil(t);
-      for (const node of ['beta', 'gamma'])
+      for (const node of ['beta', 'gamma']) {
         bench.receiveAnswer(node, t, member.storedClusterState(bench.state)!.version);
+      }
       bench.receiveAnswer('delta', t, makeVersion(-1, 0));
     }
     expect(votersOf(bench)).toEqual({ next: 'alpha beta gamma' });

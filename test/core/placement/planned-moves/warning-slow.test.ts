@@ -29,8 +29,9 @@ async function startCluster({ web, cache }: Partial<Record<Name, object>> = {}, 
           told.push(
             `${node}: ${action.package} ${what}, held by ${lab.currentOwner(ADDRESSES[action.package as Name])}`,
           );
-        if (news.is === 'over') record(news.done ? `is on ${news.to}` : 'stays');
-        else {
+        if (news.is === 'over') {
+          record(news.done ? `is on ${news.to}` : 'stays');
+        } else {
           record(`${news.order} to ${news.to}`);
           const ms = takesMs.get(`${node} ${action.package}`) ?? 0;
           if (ms === Infinity) continue;

@@ -131,8 +131,9 @@ describe('the trial', () => {
   });
 
   test.for(OPTIONAL_MOVES)('keeps $cause from trying a node again that has failed it', ({ situation }) => {
-    for (const failure of [{ avoided: ['beta'] }, { failedOn: ['beta'] }])
+    for (const failure of [{ avoided: ['beta'] }, { failedOn: ['beta'] }]) {
       expect(changes({ ...situation, facts: { ...situation.facts, ...failure } })).toEqual([]);
+    }
   });
 });
 

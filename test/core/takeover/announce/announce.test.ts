@@ -269,8 +269,9 @@ describe('announceRate', () => {
 
   test('without announceRate, the first announcements of all addresses are sent at once, with all ARP requests before any reply', () => {
     const bench = new AnnouncerBench();
-    for (const address of addresses)
+    for (const address of addresses) {
       announcer.startAnnouncementBurst(bench.state, 0, { net: 'public', nic: 'eth1', address, cause: 'carrier' });
+    }
     bench.collectFrames();
     expect(bench.sent.map((sent) => `${sent.form} ${sent.address}`)).toEqual([
       ...addresses.map((address) => `request ${address}`),
@@ -280,8 +281,9 @@ describe('announceRate', () => {
 
   test('announceRate limits the frames per second, and sends first rounds before repeats, oldest first', () => {
     const bench = new AnnouncerBench(makeEnvironment(3));
-    for (const address of addresses)
+    for (const address of addresses) {
       announcer.startAnnouncementBurst(bench.state, 0, { net: 'slow', nic: 'eth1', address, cause: 'carrier' });
+    }
     bench.collectFrames();
     bench.runUntil(2500);
     expect(bench.sent.map((sent) => `${sent.at} ${sent.form} ${sent.address}`)).toEqual([

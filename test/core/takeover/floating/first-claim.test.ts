@@ -88,8 +88,9 @@ test.each<[string, LocalPackageState['state'], Fact[], { waits: boolean; probes:
   if (has('served')) claims.served['web'] = true;
   if (has('adopting')) bench.state.floating.adopting = ['web'];
   if (has('silent')) claims.probes['web'] = { dueAt: Infinity, silentRounds: 4, answeredRounds: 0 };
-  if (has('inherited'))
+  if (has('inherited')) {
     claims.inherited['web'] = { addresses: [FLOATING_V4], wasSeen: false, isReleased: has('released') };
+  }
   const context = contextOf(bench, has('unleased-peer'));
   const waits = isFirstClaimPending(context, 'web');
   advanceFirstClaims(context);

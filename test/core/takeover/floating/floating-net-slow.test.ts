@@ -344,8 +344,9 @@ describe('address conflicts', () => {
       for (const until = bench.now + forMs; bench.now < until;) {
         const before = bench.probes.length;
         bench.pass(100);
-        if (bench.probes.slice(before).some(({ address }) => address === FLOATING_V4))
+        if (bench.probes.slice(before).some(({ address }) => address === FLOATING_V4)) {
           receiveFrame(bench, arpReply(FOREIGN_MAC, FLOATING_V4, OWN, '0.0.0.0'));
+        }
       }
     };
     answers(90_000);

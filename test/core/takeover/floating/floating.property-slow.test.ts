@@ -154,8 +154,9 @@ class RandomRun {
       if (!job.held) {
         expect(['starting', 'running'], `${each} is served and not held`).not.toContain(job.state);
         expect(onHost || adding, `${each} is not held`).toBe(false);
-        if (bench.state.floating.gate.known !== null)
+        if (bench.state.floating.gate.known !== null) {
           expect(passes, `${each} is not held, the gate lets it speak`).toBe(false);
+        }
       }
       if (!allowed.has(each)) expect(['starting', 'running']).not.toContain(job.state);
     }
@@ -171,8 +172,9 @@ class RandomRun {
     for (const order of bench.orders.slice(this.ordersSeen)) {
       const [verb, ...rest] = order.split(' ');
       const names = NAMES.filter((each) => rest.some((x) => ADDRESSES[each]!.includes(x)));
-      if (verb === 'add-address' || verb === 'gate')
+      if (verb === 'add-address' || verb === 'gate') {
         for (const each of names) expect(allowed.has(each), order).toBe(true);
+      }
     }
     this.ordersSeen = bench.orders.length;
     for (const { leaseEnd } of bench.gateOrders.slice(-1)) {

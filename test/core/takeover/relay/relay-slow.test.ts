@@ -130,8 +130,9 @@ describe('a drain', () => {
     const one = await cluster({ web: { drain: '30s' }, lasts: '3s' });
     await one.do('alpha', 'package move web --to beta');
     await one.pass(400);
-    for (const node of THREE_NODES)
+    for (const node of THREE_NODES) {
       expect(await one.web(node)).toMatchObject({ node: 'beta', drain: { node: 'alpha', connections: 3 } });
+    }
     expect((await one.do('alpha', 'package move web --to gamma')).code).toBe(0);
     await one.pass(4000);
     expect(one.relayEvents()).toEqual(['alpha switched', 'alpha drained', 'beta switched', 'beta drained']);
@@ -173,8 +174,9 @@ describe('a drain', () => {
     await one.pass(300);
     expect((await one.web('gamma')).drain).toMatchObject({ uncovered });
     await one.pass(1000);
-    for (const node of THREE_NODES)
+    for (const node of THREE_NODES) {
       expect((await one.web(node)).lastDrain).toMatchObject({ node: 'alpha', finished: 5, reset: 5, uncovered });
+    }
   });
 
   test('lasts while the driver waits for late answers, and then ends without a reset', async () => {

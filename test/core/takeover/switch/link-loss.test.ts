@@ -115,8 +115,9 @@ it.each([
   setUp(bench);
   // networkd reacts to the loss of carrier only when the link is up again.
   for (const address of own) bench.kernel.apply({ do: 'delete-address', nic: 'eth0', address });
-  for (const address of isAdded ? own : [])
+  for (const address of isAdded ? own : []) {
     bench.kernel.apply({ do: 'add-address', nic: 'eth0', address: { ...address, flags: 0 } });
+  }
   expect(bench.kernel.routes.filter(({ family }) => family === 4)).toEqual([]);
   bench.handleInput({ kind: 'carrier-changed', nic: 'eth0', state: 'blinked' });
   bench.observe();
@@ -132,8 +133,9 @@ it('a promoted virtual IP stays while the link has not been lost, because the ro
   nic.settings['ipv4/conf/{nic}/promote_secondaries'] = '1';
   bench.grant({ web: 5 });
   bench.pass(3000);
-  for (const address of nic.addresses.filter(({ family, local }) => family === 4 && local !== FLOATING_V4))
+  for (const address of nic.addresses.filter(({ family, local }) => family === 4 && local !== FLOATING_V4)) {
     bench.kernel.apply({ do: 'delete-address', nic: 'eth0', address });
+  }
   bench.observe();
   bench.pass(200);
   expect(nic.addresses.filter(({ family }) => family === 4)).toMatchObject([{ local: FLOATING_V4 }]);

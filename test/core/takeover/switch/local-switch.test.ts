@@ -275,8 +275,9 @@ describe('interface failover', () => {
 
   it('IPv4 addresses fail over on a kernel without IPv6', () => {
     const bench = new TakeoverBench().start();
-    for (const { settings } of Object.values(bench.kernel.nics))
+    for (const { settings } of Object.values(bench.kernel.nics)) {
       for (const name of Object.keys(settings)) if (name.startsWith('ipv6/')) delete settings[name];
+    }
     bench.refuses = (step) => step.do === 'add-address' && step.address.family === 6;
     bench.observe();
     bench.carrier('eth0', false);

@@ -17,8 +17,9 @@ function address(text: string, more: Partial<Address> = {}): Address {
 
 function bootKernel(): ModelKernel {
   const kernel = new ModelKernel();
-  for (const [i, nic] of ['eth0', 'eth1'].entries())
+  for (const [i, nic] of ['eth0', 'eth1'].entries()) {
     kernel.addNic(nic, i + 2, { ...SETTINGS_AT_BOOT, 'ipv4/conf/{nic}/promote_secondaries': '0' });
+  }
   return kernel;
 }
 
@@ -36,8 +37,9 @@ const add = (bench: TakeoverBench, it: Address): void =>
   bench.kernel.apply({ do: 'add-address', nic: 'eth0', address: it });
 
 function strip(bench: TakeoverBench, nic = 'eth0'): void {
-  for (const it of bench.kernel.observe(nic).addresses.filter(({ local }) => !local.startsWith('fe80')))
+  for (const it of bench.kernel.observe(nic).addresses.filter(({ local }) => !local.startsWith('fe80'))) {
     bench.kernel.apply({ do: 'delete-address', nic, address: it });
+  }
 }
 
 function claim(bench: TakeoverBench, local: string, mac = STRANGER): void {

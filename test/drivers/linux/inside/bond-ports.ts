@@ -80,8 +80,9 @@ async function receive(mode: Mode, groups: number) {
   const tagged = [0, 7, 8].flatMap((vlan) => Object.values(FRAMES).map((bytes) => withVlanTag(bytes, vlan)));
   const withServiceTag = withVlanTag(FRAMES.poll, 7);
   withServiceTag.set([0x88, 0xa8], 12);
-  for (const bytes of [...tagged, withServiceTag])
+  for (const bytes of [...tagged, withServiceTag]) {
     for (const port of ['eth0', 'eth1']) outbox.addByIfindex(readIfindex(port), bytes);
+  }
   return { hasJoined, sockets, got: await finish(), hasLeft: await until(() => countGroups() === 0) };
 }
 

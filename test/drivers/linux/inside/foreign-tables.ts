@@ -40,8 +40,9 @@ export function filteredRoutes() {
     settled: () => undefined,
   });
   monitor.setFilter(NO_BULK_ROUTES);
-  for (const line of ['20.0.0.0/8 proto 8', 'fd20::/64 proto 255', 'default proto bird', '21.0.0.0/8 proto 185'])
+  for (const line of ['20.0.0.0/8 proto 8', 'fd20::/64 proto 255', 'default proto bird', '21.0.0.0/8 proto 185']) {
     for (const verb of ['add', 'delete']) ip(`route ${verb} ${line} dev eth0 table 9`);
+  }
   monitor.drain();
   monitor.close();
   return passed;

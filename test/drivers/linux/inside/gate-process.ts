@@ -111,9 +111,10 @@ function writer({ owned, cachedFlowsMax = CACHED_FLOWS_MAX, ...data }: WriterSet
     }
     if (message.ask === 'serve-for') return gate.setRealServerAddresses(message.addresses);
     if (message.ask === 'burst') {
-      for (const order of message.orders)
+      for (const order of message.orders) {
         if (order.kind === 'settle') gate.settle(() => say({ kind: 'settled', id: order.id }));
         else gate.post(order);
+      }
       return;
     }
     const { id, held, forMs, relays = [], stopAt } = message;

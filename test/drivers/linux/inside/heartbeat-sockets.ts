@@ -248,8 +248,9 @@ export async function confirm(mac: string, confirms: boolean) {
     ['10.7.0.1', '10.7.0.9'],
     ['fd07::1', 'fd07::9'],
   ] as const;
-  for (const version of ['ipv4', 'ipv6'])
+  for (const version of ['ipv4', 'ipv6']) {
     writeFileSync(`/proc/sys/net/${version}/neigh/hb0/delay_first_probe_time`, '1');
+  }
   for (const [, to] of targets) ip(`neigh replace ${to} lladdr ${mac} dev hb0 nud stale`);
   const { datagrams } = open(1);
   for (let i = 0; i < 15; i++) {

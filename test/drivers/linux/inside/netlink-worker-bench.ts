@@ -134,21 +134,24 @@ export function interfaceFailoverSteps(
     route('10.200.0.0/16', '', { gateway: '10.7.0.253', metric: 50, metrics: { 2: 1400 } }),
     route('::/0', '', { gateway: 'fd07::fe', metric: 1024 }),
   ];
-  for (const each of addresses)
+  for (const each of addresses) {
     pairs.push([
       { do: 'add-address', nic: to, address: each },
       { do: 'delete-address', nic: to, address: each },
     ]);
-  for (const each of routes)
+  }
+  for (const each of routes) {
     pairs.push([
       { do: 'replace-route', route: { ...each, nic: to } },
       { do: 'replace-route', route: { ...each, nic: from } },
     ]);
-  for (const each of addresses)
+  }
+  for (const each of addresses) {
     pairs.push([
       { do: 'delete-address', nic: from, address: each },
       { do: 'add-address', nic: from, address: each },
     ]);
+  }
   return { steps: pairs.map(([step]) => step), undo: pairs.map(([, undo]) => undo) };
 }
 

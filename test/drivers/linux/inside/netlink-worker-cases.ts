@@ -347,8 +347,9 @@ export async function quiet() {
   await bench.observed('eth0', ({ neighbours }) => neighbours.length === 1);
   await sleep(50);
   const before = bench.said.length;
-  for (const state of ['stale', 'delay', 'probe', 'reachable', 'stale'])
+  for (const state of ['stale', 'delay', 'probe', 'reachable', 'stale']) {
     ip(`neigh replace 10.7.0.254 lladdr 02:00:00:00:00:fe dev eth0 nud ${state}`);
+  }
   ip('link add foreign0 type veth peer name foreign1');
   ip('link set foreign0 arp off up');
   ip('addr add 10.250.0.1/24 dev foreign0');
@@ -532,8 +533,9 @@ export async function dieWithin(runDir: string) {
   await bench.until((said) => said.kind === 'host-observed' && said);
   bench.post({ kind: 'change-host', id: 1, steps: manyAddresses(), record: { switch: { steps: ADDRESSES } } });
   const deadline = performance.now() + 20_000;
-  while (performance.now() < deadline)
+  while (performance.now() < deadline) {
     if (readFileSync('/proc/net/fib_trie', 'latin1').includes('10.40.0.')) process.kill(process.pid, 'SIGKILL');
+  }
 }
 
 export async function killed() {

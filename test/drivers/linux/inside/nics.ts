@@ -10,8 +10,9 @@ export function swapped(one: string, other: string) {
     [one, 'aside'],
     [other, one],
     ['aside', other],
-  ])
+  ]) {
     ip(`link set ${from} name ${to}`);
+  }
   nics.refresh([one]);
   nics.refresh([other]);
   return [one, other].map((nic) => nics.nameOf(readIfindex(nic)));

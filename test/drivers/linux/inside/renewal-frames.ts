@@ -21,8 +21,9 @@ const inbox = new ReceiveBatch(socket, 1, 128);
 
 process.on('message', ({ frames, mark, nic = 'lo' }: ToFrames) => {
   const recorded: string[] = [];
-  while (socket.receive() === 1)
+  while (socket.receive() === 1) {
     if (inbox.packetType(0) !== PACKET_TYPE.outgoing) recorded.push(Buffer.from(inbox.bytes(0)).toString('hex'));
+  }
   const ifindex = Number(readFileSync(`/sys/class/net/${nic}/ifindex`, 'utf8'));
   socket.setOption(SOL.socket, SO.mark, mark);
   for (const frame of frames.map((hex) => Buffer.from(hex, 'hex'))) {

@@ -50,9 +50,11 @@ export async function destroyMany(): Promise<Record<string, number>> {
   await listen('0.0.0.0', 83);
   await listen('::', 84);
   let resets = 0;
-  for (let i = 0; i < 300; i++)
-    for (const socket of [await open('10.9.0.3', 83), await open('10.9.0.3', 84), await open('fd09::3', 84)])
+  for (let i = 0; i < 300; i++) {
+    for (const socket of [await open('10.9.0.3', 83), await open('10.9.0.3', 84), await open('fd09::3', 84)]) {
       socket.on('error', () => resets++).resume();
+    }
+  }
   await open('10.9.0.4', 83);
   const listed = await listTcpConnections(['10.9.0.3', 'fd09::3']);
   const destroyed = await destroyTcpConnections(listed);

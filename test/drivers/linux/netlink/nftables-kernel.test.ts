@@ -215,7 +215,7 @@ describe('decoding of nftables dumps', () => {
     const expressions = new Map(rules.flatMap(({ rule }) => rule.map((one) => [JSON.stringify([one]), one])));
     for (const [wanted, expression] of expressions) {
       const list = Buffer.concat(encodeExpressions([expression]));
-      for (const leaf of leavesOf(list))
+      for (const leaf of leavesOf(list)) {
         for (let bit = 0; bit < 8 * leaf.length; bit++) {
           leaf[bit >> 3]! ^= 1 << (bit & 7);
           // Bytes after a string's terminator would be insignificant, but there are none, because the terminator is the
@@ -223,6 +223,7 @@ describe('decoding of nftables dumps', () => {
           expect(JSON.stringify(decodeExpressions(list)) === wanted).toBe(false);
           leaf[bit >> 3]! ^= 1 << (bit & 7);
         }
+      }
     }
   });
 
@@ -232,8 +233,9 @@ describe('decoding of nftables dumps', () => {
         const payload = Buffer.from(given);
         decodeExpressions(payload);
         decodeElements(payload);
-        for (const table of GATE_TABLES)
+        for (const table of GATE_TABLES) {
           for (const decode of [decodeTable, decodeChain, decodeRule, decodeSet]) decode(payload, table);
+        }
       }),
     );
   });
@@ -248,11 +250,12 @@ describe('decoding of nftables dumps', () => {
       fc.property(fc.array(fc.tuple(fc.nat(whole.length - 1), fc.nat(255)), { maxLength: 8 }), (damage) => {
         const copy = Buffer.from(whole);
         for (const [at, value] of damage) copy[at] = value;
-        for (const { payload } of decodeMessages(copy))
+        for (const { payload } of decodeMessages(copy)) {
           for (const table of GATE_TABLES) {
             for (const decode of [decodeTable, decodeChain, decodeRule, decodeSet]) decode(payload, table);
             decodeElements(payload);
           }
+        }
       }),
     );
   });

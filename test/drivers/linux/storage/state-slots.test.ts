@@ -30,8 +30,9 @@ class Disk {
 
   /** Writes all sectors, or only those for which `has` returns true. */
   write({ at, bytes, slots }: StateFileSlotWrite, has: (sector: number) => boolean = () => true): void {
-    for (let from = 0; from < bytes.length; from += SECTOR_BYTES)
+    for (let from = 0; from < bytes.length; from += SECTOR_BYTES) {
       if (has(from / SECTOR_BYTES)) bytes.copy(this.bytes, at + from, from, from + SECTOR_BYTES);
+    }
     this.slots = slots;
   }
 

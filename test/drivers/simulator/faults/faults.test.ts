@@ -113,8 +113,9 @@ describe('simulated loss and saturation', () => {
     const lengths: number[] = [];
     beta.onUdp = (_, { port, content }) => void (port === 1 && lengths.push((content as Uint8Array).length));
     await lab.injectFault(parseFault('loss 100% alpha.eth0 large'));
-    for (const content of [new Uint8Array(958), new Uint8Array(959)])
+    for (const content of [new Uint8Array(958), new Uint8Array(959)]) {
       alpha.sendDatagram('eth0', { family: 4, source: '10.77.0.1', destination: '10.77.0.2', port: 1, content });
+    }
     await lab.runUntil(lab.now() + 1);
     expect(lengths).toEqual([958]);
   });

@@ -164,8 +164,9 @@ describe('switch and cable faults', () => {
   test('a replay resends heartbeats and poll frames, but no TCP traffic (seed 3101440)', () => {
     left.record();
     const datagram = (port: number) => ({ family: 4 as const, source: '', destination: '', port, content: null });
-    for (const more of [{ datagram: datagram(7789) }, { datagram: datagram(2379) }, { etherType: 0x88b5 }, {}])
+    for (const more of [{ datagram: datagram(7789) }, { datagram: datagram(2379) }, { etherType: 0x88b5 }, {}]) {
       a.cable.send(a, { destination: b.mac, source: a.mac, etherType: 0x0800, bytes: new Uint8Array(0), ...more }, 0);
+    }
     const before = b.received.length;
     left.replay();
     sim.clock.runUntil(10);
