@@ -1,4 +1,5 @@
 /** Installs Debian packages for bin/setup.mjs without leaving their services running. Tests start their own instances. */
+
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 

@@ -3,6 +3,7 @@
  * a hundred modules takes longer to start, and keeps unused parts of them in memory. The CLI commands are bundled
  * together, and the code that several of them need goes into shared chunks (`dist/shared`).
  */
+
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join, relative } from 'node:path';

@@ -2,6 +2,7 @@
  * Records the commit of the build in `dist/commit.json`, which `buildCommit` in src/config/version.ts reads at run time.
  * No compiled file contains the commit, so a new commit needs no recompilation.
  */
+
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,6 +2,7 @@
  * Writes the type declarations of the client and of all types that it refers to. esbuild does not generate
  * declarations, and TypeScript needs a second or two for them, so this runs only when the npm package is built.
  */
+
 import { join } from 'node:path';
 
 /** Writes each declaration file next to its module in `folder`, which contains the compiled files. */

@@ -1,4 +1,5 @@
 /** Writes the JSON Schemas of the status document and the webhook body. Their source is the types that the client exports. */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 

@@ -14,6 +14,7 @@
  *
  * The last two never run apt-get either, because installing an npm package must not change the system.
  */
+
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {

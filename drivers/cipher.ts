@@ -2,6 +2,7 @@
  * Encrypts heartbeats with AES-256-GCM (NIST SP 800-38D). Each channel has its own key, derived with HKDF-SHA-256 (RFC
  * 5869).
  */
+
 import { decrypt, encrypt, hmac } from './linux/native/crypto.js';
 
 const SALT = Buffer.from('baton');

@@ -4,6 +4,7 @@
  *
  *   salt (16 bytes) · AES-256-GCM of the deflated text, with a key derived from that salt
  */
+
 import { randomBytes } from 'node:crypto';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import { createCipher } from './cipher.js';

@@ -2,6 +2,7 @@
  * The interface between the state machine and its environment. A driver performs actions and delivers inputs. There are
  * two implementations: `linux` (the real kernel) and `simulator` (memory and virtual time).
  */
+
 import type { Action } from '../src/core/action.js';
 import type { Ms } from '../src/core/base/time.js';
 import type { Input } from '../src/core/input.js';

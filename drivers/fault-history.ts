@@ -1,4 +1,5 @@
 /** Records when a lab's faults were injected and healed. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Ms } from '../src/core/base/time.js';
 import type { FaultInterval } from './lab.js';

@@ -2,6 +2,7 @@
  * Decides which writes of the gate can be made with packets instead of transactions, and with which timeouts (rule G9).
  * The real gate and the simulated gate share these decisions.
  */
+
 import { isDeepEqual } from '../src/core/base/equality.js';
 import type { Ms } from '../src/core/base/time.js';
 import { REMAINDER_MIN_MS, shortTokenMs, SLACK_MS, type GateAddressesAndLeaseEnd } from './gate-write.js';

@@ -6,6 +6,7 @@
  *    ▲                                      │
  *    └───────── the token expired ──────────┘
  */
+
 import type { Ms } from '../src/core/base/time.js';
 import type { GateOutcome } from '../src/core/input.js';
 import type { GateRelay } from '../src/core/io/relay.js';

@@ -3,6 +3,7 @@
  * stays in the caller's process group, so that Ctrl-C or a supervisor ends both. Commands from the configuration file
  * are run by `agent/runner.ts` instead.
  */
+
 import { spawn, spawnSync, type SpawnSyncOptions } from 'node:child_process';
 import type { Ms } from '../src/core/base/time.js';
 

@@ -2,6 +2,7 @@
  * Holds several cluster keys at once, each identified by its ID. A message is authenticated or encrypted with one key,
  * and only that key can verify or decrypt it.
  */
+
 import type { Cipher, KeyId, HmacFunction } from '../src/core/wire/crypto.js';
 import type { KeyedCipher } from './cipher.js';
 

@@ -3,9 +3,10 @@
  * implementations: `namespaces` (this kernel, real daemons, real clients) and `simulator` (memory and virtual time).
  * The same scenario runs on both.
  */
-import type { Fault, Scenario } from './scenario/scenario.js';
+
 import type { Ms } from '../src/core/base/time.js';
 import type { BriefStatus, JournalEntry, NodeStatus } from '../src/core/status.js';
+import type { Fault, Scenario } from './scenario/scenario.js';
 
 /** The actual contents of one node's kernel tables, regardless of what its daemon believes. */
 export interface NodeKernelState {

@@ -1,4 +1,5 @@
 /** Searches for executables on this host. */
+
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
 

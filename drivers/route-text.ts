@@ -8,6 +8,7 @@
  * address] [mtu n] [advmss n] [tos n] [table n] [onlink] [proto n] {[nexthop via gateway dev NIC weight n]}`. The
  * kernel's defaults (metric 0 or 1024, main table, unicast) and the protocols of manually added routes are omitted.
  */
+
 import type { NextHop, Route } from '../src/core/input.js';
 import { originalRoute, PROTOCOL_SUBSTITUTE_ROUTE } from '../src/core/takeover/switch/substitute-routes.js';
 

@@ -1,11 +1,12 @@
 /** Makes the staged native addons and V8 code cache match the Node that will run them, without changing the checkout. */
+
 import { copyFileSync, cpSync, existsSync, realpathSync } from 'node:fs';
 import { delimiter, dirname, join } from 'node:path';
+import { compilerFlags } from '../drivers/namespaces/lab-program.js';
 import { RAW_SOCKET_PATH } from './libraries.js';
 import { PackagingError } from './packaging-error.js';
 import type { TargetNode } from './target-node.js';
 import { runTool } from './tools.js';
-import { compilerFlags } from '../drivers/namespaces/lab-program.js';
 
 const RAW_ADDON = 'build/Release/raw.node';
 /** scripts/copies.sh runs the same code on a server whose Node is not part of the package. */

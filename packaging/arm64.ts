@@ -2,6 +2,7 @@
  * Compiles baton's C code for arm64 on an amd64 machine. Nothing of the result has to run here: the addon uses only
  * interfaces that are stable across versions of Node, and the server writes the code cache during the installation.
  */
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { compilerFlags, labProgramPath } from '../drivers/namespaces/lab-program.js';

@@ -1,4 +1,5 @@
 /** Writes the checksums of a release in the format that `sha256sum -c` reads. */
+
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';

@@ -1,4 +1,5 @@
 /** Generates the list of commands in docs/reference/commands.md from oclif's manifest, so that it says what `--help` says. */
+
 import type { Command } from '@oclif/core';
 import { groupCommands } from '../src/cli/command-groups.js';
 import {

@@ -1,4 +1,5 @@
 /** Generates bash and zsh completion scripts with oclif's per-user plugin, and adapts them for system-wide installation. */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runTool } from './tools.js';

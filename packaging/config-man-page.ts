@@ -1,4 +1,5 @@
 /** Renders the man page baton-config(5) from the same source as docs/reference/configuration.md. */
+
 import {
   EXAMPLE_CONFIG,
   keyFactsLine,

@@ -1,4 +1,5 @@
 /** Pure functions that generate the Debian package's metadata: version, control file and changelog. */
+
 import { isOlderVersion, MINIMUM_VERSIONS } from '../src/host/platform.js';
 import { describeNode, majorOf, type TargetNode } from './target-node.js';
 

@@ -1,4 +1,5 @@
 /** Generates the package's license file, with the licenses of baton and of everything that the package bundles. */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { BundledLibrary } from './libraries.js';

@@ -1,4 +1,5 @@
 /** Builds the Debian package from a compiled checkout. It does not need root. */
+
 import { createHash } from 'node:crypto';
 import { mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,6 +2,7 @@
  * Copies a Node.js into the package. A build from nodejs.org is a single file. A build from conda-forge also needs
  * shared libraries from its environment, which it finds in `../lib`.
  */
+
 import { existsSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import type { BundledComponent } from './copyright.js';

@@ -3,6 +3,7 @@
  * the version in package.json. Regenerating the configuration reference adds it to the file, so that it keeps that
  * version after the next release.
  */
+
 import { readFileSync } from 'node:fs';
 import { packageRoot, packageVersion } from '../src/config/version.js';
 

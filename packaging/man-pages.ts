@@ -1,4 +1,5 @@
 /** Pure functions that generate the commands' man pages from oclif's manifest, so that they match `--help`. */
+
 import type { Command } from '@oclif/core';
 import { FIRST_COMMANDS, groupCommands } from '../src/cli/command-groups.js';
 import { EXIT } from '../src/cli/exit.js';

@@ -1,4 +1,5 @@
 /** Assembles the file tree that the Debian package and the RPM package share. */
+
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,9 +13,9 @@ import { runtimeLibraries, RAW_SOCKET_PATH, type BundledLibrary, type NpmLockFil
 import { daemonManPage, manPages, type CommandManifestEntry } from './man-pages.js';
 import { PackagingError } from './packaging-error.js';
 import { addRuntime, type StagedBinaries } from './runtime.js';
+import { sbomText } from './sbom.js';
 import type { TargetNode } from './target-node.js';
 import { listFilesRecursively, EXECUTABLE_MODE, PackageTree } from './tree.js';
-import { sbomText } from './sbom.js';
 
 export interface BuildOptions {
   root: string;

@@ -1,4 +1,5 @@
 /** Builds the RPM package from a compiled checkout. It does not need root. */
+
 import { copyFileSync, readdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { MINIMUM_VERSIONS } from '../src/host/platform.js';

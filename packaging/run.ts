@@ -2,6 +2,7 @@
  * `npm run package:deb` and `npm run package:rpm` build one package. `npm run package` builds both and, on amd64, the
  * Debian package for arm64, and writes their checksums. Each prints the paths of its files.
  */
+
 import { spawnSync } from 'node:child_process';
 import { accessSync, constants, statSync } from 'node:fs';
 import { resolve } from 'node:path';

@@ -2,6 +2,7 @@
  * Adds everything that is needed at run time to the package: baton's compiled files, its libraries, its native
  * binaries, and Node.
  */
+
 import { chmodSync, rmSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
 import { compileLabProgram } from '../drivers/namespaces/lab-program.js';

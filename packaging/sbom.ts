@@ -1,4 +1,5 @@
 /** Generates the package's software bill of materials, in the JSON format of CycloneDX 1.5. */
+
 import type { Release } from './control.js';
 import type { BundledComponent } from './copyright.js';
 

@@ -1,4 +1,5 @@
 /** Chooses the Node.js that a package runs on: the distribution's, or one that the package embeds. */
+
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, openSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';

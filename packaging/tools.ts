@@ -1,4 +1,5 @@
 /** Finds and runs the system tools that are needed to build the package. */
+
 import { spawnSync, type SpawnSyncOptions } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';

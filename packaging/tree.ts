@@ -2,6 +2,7 @@
  * The staging directory in which the package's files are assembled. Their modes do not depend on the umask or on the
  * source files.
  */
+
 import { chmodSync, copyFileSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { gzipSync } from 'node:zlib';

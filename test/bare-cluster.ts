@@ -1,4 +1,5 @@
 /** The default values of the configuration file, for tests that build their `Cluster` object by hand. */
+
 import type { Cluster, Net, Package } from '../src/config/cluster.js';
 
 export const CLUSTER_DEFAULTS = {

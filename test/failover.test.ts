@@ -1,4 +1,5 @@
 /** One real failover for `npm test`. It needs root, iproute2 and nftables; three nodes need no arbiter. */
+
 import { test } from 'vitest';
 import { loadScenario } from '../src/simulation/load.js';
 import { expectToPassOnKernel } from './kernel-scenario.js';

@@ -1,4 +1,5 @@
 /** Checks the limits in docs/reference/limits.md. */
+
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync, truncateSync, writeFileSync } from 'node:fs';

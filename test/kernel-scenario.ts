@@ -1,7 +1,7 @@
 import { expect, type TestContext } from 'vitest';
-import { runScenario } from '../src/simulation/scenario-run.js';
-import { openScenarioBackend } from '../src/simulation/labs.js';
 import type { Scenario } from '../drivers/scenario/scenario.js';
+import { openScenarioBackend } from '../src/simulation/labs.js';
+import { runScenario } from '../src/simulation/scenario-run.js';
 
 /** Runs a scenario to its end with real daemons in network namespaces. If this host cannot, the test is skipped with the reason. */
 export async function expectToPassOnKernel(scenario: Scenario, context: TestContext): Promise<void> {

@@ -1,4 +1,5 @@
 /** A cipher that throws when it is used, for tests of stages that must not encrypt heartbeats. */
+
 import type { Cipher } from '../src/core/wire/crypto.js';
 
 export const throwingCipher: Cipher = {

@@ -2,6 +2,7 @@
  * Other major versions of Node, from conda-forge. Tests use them to check that a seed produces the same trace everywhere,
  * and to run the simulator faster.
  */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { condaProgramDirectory, findCondaPrograms } from './kit/conda.js';

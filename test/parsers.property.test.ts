@@ -1,7 +1,8 @@
 /** Seeded property tests for baton's own text parsers. The binary formats have theirs beside their other tests. */
-import fc from 'fast-check';
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { parseMetadata } from '../drivers/agent/metadata.js';

@@ -1,4 +1,5 @@
 /** Chooses the part of a long list that a test plays. Another seed chooses another part. */
+
 import { createHash } from 'node:crypto';
 import { repetitions } from './repetitions.js';
 import { SEED } from './seed.js';

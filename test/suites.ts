@@ -7,6 +7,7 @@
  *
  * The exceptions are `GUEST`, and the files that have the release tag as a whole.
  */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { packageRoot } from '../src/config/version.js';
 

@@ -1,4 +1,5 @@
 /** The house rules that a compiler cannot hold. */
+
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';

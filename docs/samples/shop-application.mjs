@@ -5,6 +5,7 @@
 //   node shop-application.mjs http://10.77.0.100:8080
 // Then move the package from any node:
 //   baton package move shop
+
 import { Agent, request } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -4,6 +4,7 @@
 //   - { service: [/usr/bin/node, /srv/shop/shop-server.mjs, /srv/shop/orders], reportsWithin: 30s }
 //
 // The first argument is the file that stores the orders. GET /orders counts the orders, and POST /orders adds one.
+
 import { access, appendFile, constants, readFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';

@@ -2,6 +2,7 @@
  * Paces the health checks of a large cluster, which all become due at once. If hundreds of them started together, they
  * would time out only because they compete for the CPU. The time in the queue does not count toward a check's timeout.
  */
+
 import type { Ms } from '../../src/core/base/time.js';
 import type { HealthCheckResultInput, RunHealthCheckAction } from './agent-port.js';
 import { runCheck, runFileChecksTogether } from './check-runner.js';

@@ -1,8 +1,11 @@
 /** Runs one health check for each `run-check` action, and replies with exactly one `check-answered` input. */
+
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CheckTarget } from '../../src/config/cluster.js';
 import type { Ms } from '../../src/core/base/time.js';
+import { traitsOfCheck } from '../../src/core/configured/check-kinds.js';
+import { secretsInCommand } from '../../src/core/configured/secret.js';
 import type { AgentOutcome, CheckFailure } from '../../src/core/input.js';
 import { lastOutputLine } from '../../src/core/reporting/journal.js';
 import { keeperExecutablePath } from '../keeper/unit.js';
@@ -14,8 +17,6 @@ import { whyInterfaceCheckFails } from './interface-check.js';
 import { getCommandLauncher, type CommandLauncherClient } from './launcher.js';
 import { whyProcessCheckFails } from './process-check.js';
 import { runConfiguredCommand } from './run-once.js';
-import { secretsInCommand } from '../../src/core/configured/secret.js';
-import { traitsOfCheck } from '../../src/core/configured/check-kinds.js';
 
 /**
  * If a check's timeout fires this much too late, this process was stalled, so the timeout says nothing about the

@@ -2,6 +2,7 @@
  * A child process in its own session, started by the native addon (spawn.c). Only the main thread can use it, because
  * no other thread receives SIGCHLD.
  */
+
 import { closeSync, readSync } from 'node:fs';
 import type { AgentOutcome } from '../../src/core/input.js';
 import { unwatchSerialLine, watchSerialLine, type DescriptorWatch } from '../linux/native/line.js';

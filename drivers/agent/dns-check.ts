@@ -2,6 +2,7 @@
  * The `dns` check sends one query over UDP (RFC 1035, section 4.1). Node's resolver is unsuitable, because it reads the
  * host's resolver files synchronously, and repeats a truncated query over TCP.
  */
+
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { isIPv6 } from 'node:net';

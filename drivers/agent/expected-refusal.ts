@@ -2,6 +2,7 @@
  * Predicts whether a program can be run, for a node's readiness and for the host checks. Code that runs a program must not use the
  * prediction, because the program starts outside batond's sandbox, and only the attempt shows whether noexec applies to it there.
  */
+
 import { constants } from 'node:fs';
 import { isAccessDenied } from '../file-access.js';
 import { findMountOf } from '../keeper/mounts.js';

@@ -2,6 +2,7 @@
  * The `http` check. It needs only the status of one response, and reads it from a plain socket, because Node's HTTP
  * client costs much more CPU time than the connection itself.
  */
+
 import { connect, isIP, type Socket } from 'node:net';
 import type { CheckTarget } from '../../src/config/cluster.js';
 import { endpointOfUrl } from '../../src/config/model/check-endpoint.js';

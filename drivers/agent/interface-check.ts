@@ -1,4 +1,5 @@
 /** Implements the health check `interface`, which tests whether a network interface is up and has carrier. */
+
 import { readFileSync } from 'node:fs';
 import type { CheckFailure } from '../../src/core/input.js';
 

@@ -1,4 +1,5 @@
 /** A command that the launcher (drivers/keeper/launcher.c) runs. Its connection carries the request, the output and the result. */
+
 import type { Socket } from 'node:net';
 import { getSystemErrorName } from 'node:util';
 import type { AgentOutcome } from '../../src/core/input.js';

@@ -3,6 +3,7 @@
  * normal rights, which batond's sandbox lacks. Each process that needs a launcher starts its own, which exits with that process.
  * A launcher therefore always has the version of its client, and systemd is needed only once, to start it.
  */
+
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';

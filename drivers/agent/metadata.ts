@@ -2,9 +2,10 @@
  * Reads a fence agent's metadata with `fence_x -o metadata` (the ClusterLabs fence agent API, which uses the XML format
  * of OCF resource agents 1.1). Nothing from the configuration file is passed to the agent for this.
  */
+
 import { XMLParser, XMLValidator } from 'fast-xml-parser';
-import { runCommandInSandbox } from './run-once.js';
 import { isRecord } from '../../src/core/base/guards.js';
+import { runCommandInSandbox } from './run-once.js';
 
 export interface AgentParameter {
   name: string;

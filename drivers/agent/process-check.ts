@@ -1,4 +1,5 @@
 /** The `process` check: finds a live process by its name. */
+
 import { readFileSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename } from 'node:path';

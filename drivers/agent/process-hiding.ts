@@ -1,4 +1,5 @@
 /** Detects that the mount option `hidepid` of /proc hides other processes from this one (proc(5)). */
+
 import { existsSync } from 'node:fs';
 import type { ProcessHiding } from '../../src/core/reporting/alarm.js';
 import { findMountOf } from '../keeper/mounts.js';

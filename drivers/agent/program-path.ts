@@ -2,6 +2,7 @@
  * Finds the programs that baton itself puts into a package's commands, and that distributions install in different
  * places. The configuration always has the same path, because its digest must be equal on all nodes.
  */
+
 import { existsSync } from 'node:fs';
 
 /** Red Hat installs fuser in /usr/sbin. */

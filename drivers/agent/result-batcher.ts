@@ -1,4 +1,5 @@
 /** Collects check results and program reports, so that the state machine evaluates them together (src/core/base/batching.ts). */
+
 import type { Ms } from '../../src/core/base/time.js';
 import type { AgentChannelInput } from './agent-port.js';
 

@@ -2,6 +2,7 @@
  * Runs one program to completion, with the safeguards of runner.ts: only root may be able to modify it, and it gets a
  * clean environment and a timeout.
  */
+
 import type { AgentExitedInput } from './agent-port.js';
 import { DIRECT_SPAWN_RESERVATION, type CommandSpawnReservation } from './child.js';
 import { reserveLauncherOrDirectSpawn } from './launcher.js';

@@ -3,13 +3,14 @@
  * without this process's environment. Each program gets its own process group, which is killed on timeout, and its
  * output is truncated to a limit. Every run ends with exactly one `agent-exited` input.
  */
+
 import type { Ms } from '../../src/core/base/time.js';
+import { redactSecrets } from '../../src/core/configured/secret.js';
 import type { AgentOutcome } from '../../src/core/input.js';
 import { monotonicMs } from '../linux/runtime/wake-timer.js';
 import type { AgentExitedInput, RunFenceAgentAction } from './agent-port.js';
 import { DIRECT_SPAWN_RESERVATION, type RunningCommand, type CommandSpawnReservation } from './child.js';
 import { wrapCommandForUser, refusalOfCommand, whyRunAsUserWasRefused } from './user.js';
-import { redactSecrets } from '../../src/core/configured/secret.js';
 
 /** The environment variables that every program gets. */
 export const CLEAN_ENVIRONMENT = {

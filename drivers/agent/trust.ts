@@ -2,6 +2,7 @@
  * Checks that only root can modify a program. Any other user who can write to it, or to a parent directory, would gain
  * root when baton runs it.
  */
+
 import { lstatSync, readlinkSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
 import type { AgentOutcome } from '../../src/core/input.js';

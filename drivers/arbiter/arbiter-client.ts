@@ -2,8 +2,9 @@
  * Sends requests to the arbiter, which is a tie-breaker, etcd or shared disks, from batond's main thread. Disk I/O can
  * hang, so a separate process performs it.
  */
-import { configuredArbiter } from '../../src/config/model/arbiter.js';
+
 import type { Cluster } from '../../src/config/cluster.js';
+import { configuredArbiter } from '../../src/config/model/arbiter.js';
 import type { ArbiterAnswer } from '../../src/core/membership/arbiter/arbiter-record.js';
 import type { ArbiterAction } from './arbiter-port.js';
 

@@ -4,8 +4,9 @@
  *   engine ──ask-arbiter─▶ main      one at a time
  *          ◀─arbiter-answered─       always within `withinMs`
  */
-import type { Action } from '../../src/core/action.js';
+
 import type { Arbiter } from '../../src/config/cluster.js';
+import type { Action } from '../../src/core/action.js';
 import type { Input } from '../../src/core/input.js';
 import type { ThreadPort } from '../linux/runtime/thread-port.js';
 

@@ -3,6 +3,7 @@
  * the durable state to disk. Only one lookup per name runs at a time, so that an unresponsive name server cannot occupy
  * the whole pool.
  */
+
 import { lookup, type LookupAddress } from 'node:dns';
 import type { LookupFunction } from 'node:net';
 

@@ -4,15 +4,16 @@
  * unknown. A repeatable request also goes to the next endpoint if no response arrives for a while, because a frozen etcd
  * member still accepts connections.
  */
+
 import { Agent as PlainAgent, request as plainRequest, type ClientRequest, type IncomingMessage } from 'node:http';
 import { Agent as TlsAgent, request as tlsRequest } from 'node:https';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import { PEM_FILE_MAX_BYTES, readRegularFileSync } from '../../src/config/reading/bounded-file.js';
 import type { Ms } from '../../src/core/base/time.js';
 import type { EtcdArbiterSettings } from './arbiter-port.js';
 import { DnsCache } from './dns-cache.js';
 import { explainEtcdError, explainHttpError, type EtcdFailure, type ConnectionStage } from './etcd-errors.js';
-import { PEM_FILE_MAX_BYTES, readRegularFileSync } from '../../src/config/reading/bounded-file.js';
 
 /** The result of a request to etcd. After a failure, `sent` means that etcd may still have executed the request. */
 export type EtcdResponse = { ok: true; body: unknown } | ({ ok: false; sent: boolean } & EtcdFailure);

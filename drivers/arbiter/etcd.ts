@@ -3,6 +3,7 @@
  * linearizable. A write is one compare-and-swap transaction, which returns the key's current value if the comparison
  * fails.
  */
+
 import type { Ms } from '../../src/core/base/time.js';
 import type {
   ArbiterRequest,
@@ -12,9 +13,9 @@ import type {
   ArbiterCompareAndSwapToken,
 } from '../../src/core/membership/arbiter/arbiter-record.js';
 import type { EtcdArbiterSettings } from './arbiter-port.js';
+import { formatEtcdFailure, type EtcdFailure } from './etcd-errors.js';
 import { EtcdGateway } from './etcd-gateway.js';
 import { parseArbiterRecord, serializeArbiterRecord, parseArbiterRecordTimestamp } from './record.js';
-import { formatEtcdFailure, type EtcdFailure } from './etcd-errors.js';
 
 interface KeyValue {
   token: ArbiterCompareAndSwapToken;

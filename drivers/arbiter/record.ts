@@ -1,4 +1,5 @@
 /** Serializes the arbiter's record as one line of JSON, in the same format for every kind of arbiter store. */
+
 import type { ArbiterRecord } from '../../src/core/membership/arbiter/arbiter-record.js';
 import {
   parseClusterState,

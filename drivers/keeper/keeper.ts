@@ -3,18 +3,20 @@
  * progress to the state machine. Even if the keeper fails, every run ends with either a `program-changed` input that
  * marks it as gone, or `program-unsent`.
  */
+
 import { resolve } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
 import type { KeeperAction, RunProgramAction } from '../../src/core/action.js';
-import { isOcfExitReason } from '../../src/core/placement/ocf.js';
 import type { Ms } from '../../src/core/base/time.js';
-import type { KeeperInput, ProgramRun } from '../../src/core/input.js';
 import { secretValues, secretsInCommand, redactSecrets } from '../../src/core/configured/secret.js';
+import type { KeeperInput, ProgramRun } from '../../src/core/input.js';
+import { isOcfExitReason } from '../../src/core/placement/ocf.js';
 import { commandFor } from '../../src/core/placement/programs.js';
 import { hasMonitorPassed } from '../../src/core/takeover/program/result.js';
-import { cleanEnvironment } from '../agent/runner.js';
 import { programPathOnThisHost } from '../agent/program-path.js';
+import { cleanEnvironment } from '../agent/runner.js';
 import type { ServiceWatch } from '../agent/service-watch.js';
+import type { Refusal } from '../agent/trust.js';
 import { wrapCommandForUser, refusalOfCommand, whyRunAsUserWasRefused } from '../agent/user.js';
 import { monotonicMs } from '../linux/runtime/wake-timer.js';
 import { connectKeeper, type KeeperConnection } from './connection.js';
@@ -32,7 +34,6 @@ import {
   type ProgramRecord,
 } from './records.js';
 import { takeUnitFact, wrapSystemctlCommandInScript } from './systemd-unit.js';
-import type { Refusal } from '../agent/trust.js';
 
 const RETRY_MS: Ms = 10_000;
 const COMMANDS_PER_TURN = 100;

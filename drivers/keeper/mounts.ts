@@ -2,12 +2,13 @@
  * Finds the block device that a program has mounted, and builds the command that later checks whether it is free (device.c).
  * This runs inside batond, so it reads only /proc, /sys, /dev and local symbolic links, and never opens a device or a mount point.
  */
+
 import { readFileSync, readlinkSync, statSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { packageRoot } from '../../src/config/version.js';
 import type { RunProgramAction } from '../../src/core/action.js';
 import type { ProgramRun } from '../../src/core/input.js';
-import { packageRoot } from '../../src/config/version.js';
 
 type Device = NonNullable<ProgramRun['device']>;
 type Mount = NonNullable<RunProgramAction['mount']>;

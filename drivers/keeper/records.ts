@@ -3,12 +3,13 @@
  * but not a reboot. batond writes the first line before it requests the run, and the keeper appends progress reports
  * (docs/reference/internals/keeper.md).
  */
+
 import { appendFileSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { readRegularFileSync } from '../../src/config/reading/bounded-file.js';
 import type { RunProgramAction } from '../../src/core/action.js';
 import type { AgentOutcome, ProgramRun } from '../../src/core/input.js';
 import { signalName } from '../agent/signal.js';
-import { readRegularFileSync } from '../../src/config/reading/bounded-file.js';
 import { parseKeeperRefusal } from '../agent/user.js';
 
 export const PROGRAM_RECORDS_FOLDER = 'programs';

@@ -3,6 +3,7 @@
  * upgrades. However, every keeper forks one `baton-run` for each run, and the kernel lists children in the order of their
  * creation. If an older run is just ending, the result can be wrong. That costs an extra or a later monitor, and no more.
  */
+
 import { readFileSync } from 'node:fs';
 
 /** The number of processes that are watched for one program. */

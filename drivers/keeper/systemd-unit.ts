@@ -2,13 +2,14 @@
  * Translates the commands of a `systemd:` resource into calls of systemd-unit.sh. The configuration and the run records keep the
  * plain systemctl commands, because those are part of the configuration digest that all releases must agree on.
  */
+
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { packageRoot } from '../../src/config/version.js';
 import type { RunProgramAction } from '../../src/core/action.js';
 import type { Ms } from '../../src/core/base/time.js';
 import type { ProgramRun } from '../../src/core/input.js';
 import { programTimeoutMs } from '../../src/core/placement/programs.js';
-import { packageRoot } from '../../src/config/version.js';
 import type { ProgramRecord } from './records.js';
 
 /**

@@ -2,6 +2,7 @@
  * Runs the etcd arbiter of a scenario run: one member on a client host, or several members on one client each, with
  * their data in the lab's directory. It represents separate machines, so other load on this host should not affect it.
  */
+
 import { rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -2,6 +2,7 @@
  * Creates the certificates of a scenario run: a CA, etcd's server certificate and the nodes' client certificate. The
  * latter two can be made to expire.
  */
+
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Scenario } from '../scenario/scenario.js';

@@ -2,6 +2,7 @@
  * Simulates a cloned machine: a second network namespace with a node's name, addresses, files and cabling, but its own
  * NICs and its own batond.
  */
+
 import { cp, mkdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Scenario } from '../scenario/scenario.js';

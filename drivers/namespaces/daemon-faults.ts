@@ -1,4 +1,5 @@
 /** Injects faults into the processes of a scenario run: a node's daemon and the arbiter. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDiskOnlyFault, type ArbiterFault, type Fault } from '../scenario/scenario.js';
 import type { LabEtcdCluster } from './arbiter.js';

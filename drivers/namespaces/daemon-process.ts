@@ -1,14 +1,15 @@
 /** Runs one node's batond as a real process in the node's network namespace, and injects faults into it. */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync, readdirSync } from 'node:fs';
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
 import { Control } from '../../src/client/control.js';
+import { packageRoot } from '../../src/config/version.js';
 import type { JournalLine } from '../../src/core/reporting/daemon-status.js';
 import type { NodeStatus } from '../../src/core/status.js';
-import { packageRoot } from '../../src/config/version.js';
 import type { CommandResult } from '../lab.js';
 import type { LabIsolation } from './isolation.js';
 import { signalAll } from './power.js';

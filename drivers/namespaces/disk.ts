@@ -1,4 +1,5 @@
 /** Puts a node's state directory on its own small file system, so that it can really become full. */
+
 import { appendFile, mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { runUnchecked, runOrThrow } from './shell.js';

@@ -3,13 +3,14 @@
  * disables and enables a node's ports on the lab's bridges. The scripts act directly on the bridges, so they work even
  * if the node is dead or frozen.
  */
+
 import { chmod, mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { isRecord } from '../../src/core/base/guards.js';
 import type { FenceFault, Scenario } from '../scenario/scenario.js';
 import { labCommandDirectory } from './names.js';
 import type { UndoFault, LabNetwork } from './wire-faults.js';
 import { hostCables } from './wiring.js';
-import { isRecord } from '../../src/core/base/guards.js';
 
 type FencePlan = Scenario['topology']['fences'][string];
 

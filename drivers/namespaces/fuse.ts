@@ -3,6 +3,7 @@
  * protocol 7.31). It acts as a disk whose reads and writes can be answered late, wrongly or never. As with a real disk,
  * no signal interrupts a process that waits for it.
  */
+
 import { spawn } from 'node:child_process';
 import { close, open, read, write } from 'node:fs';
 import { mkdir } from 'node:fs/promises';

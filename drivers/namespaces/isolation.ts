@@ -4,6 +4,7 @@
  *
  * All nodes share one PID namespace, so that a fence command on one node can end the processes of another.
  */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 

@@ -1,4 +1,5 @@
 /** Reads a node's kernel tables in the canonical form that both labs share. */
+
 import type { Route } from '../../src/core/input.js';
 import type { NodeKernelState } from '../lab.js';
 import { isConfiguredRoute, formatRoute } from '../route-text.js';

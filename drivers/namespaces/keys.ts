@@ -1,4 +1,5 @@
 /** Manages the cluster key files in a scenario run. Each node has its own file, as it would on a separate machine. */
+
 import { randomBytes } from 'node:crypto';
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** Compiles the lab's C programs when they are first needed. Each has its sources in the folder of the same name. */
+
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 // eslint-disable-next-line no-restricted-imports -- The compiler writes the file, and several labs may run it at once.

@@ -1,8 +1,9 @@
 /** Creates bonds and teams in a node's namespace, and checks whether this kernel supports them. */
-import type { Scenario } from '../scenario/scenario.js';
-import type { LabUnavailableReason } from '../lab.js';
-import { runIpBatch, runOrThrow } from './shell.js';
+
 import { runToolSync } from '../host-tool.js';
+import type { LabUnavailableReason } from '../lab.js';
+import type { Scenario } from '../scenario/scenario.js';
+import { runIpBatch, runOrThrow } from './shell.js';
 
 type Lags = Scenario['topology']['lags'][string];
 

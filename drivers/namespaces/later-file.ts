@@ -1,4 +1,5 @@
 /** Injects the faults `new-file` and `draft-file`, which give a node the scenario's replacement configuration. */
+
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { replaceFile } from '../../src/config/replace-file.js';

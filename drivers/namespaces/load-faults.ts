@@ -2,6 +2,7 @@
  * Faults that put load on the host or on part of its kernel. Their processes are killed when their namespace is
  * removed.
  */
+
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { BackgroundProcess, runUnchecked, loadNftRules } from './shell.js';

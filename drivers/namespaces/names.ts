@@ -7,6 +7,7 @@
  *       │    └ the process's start time in clock ticks (base 36), which detects a reused PID
  *       └ the PID of the owning process
  */
+
 import { readFileSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

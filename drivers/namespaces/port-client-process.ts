@@ -2,6 +2,7 @@
  * `node port-client-process.js ADDRESS PORT...` connects to each pair of an address and a TCP port twice a second. It prints the
  * result of each attempt as a line of JSON.
  */
+
 import { connect } from 'node:net';
 import { PORT_ATTEMPT_EVERY_MS } from '../lab.js';
 

@@ -2,9 +2,10 @@
  * Tracks which node's NIC sends from each MAC address. Two nodes may use the same MAC in turn, and then only the switch
  * port on which the frames arrive identifies the sender.
  */
+
+import type { MacLocationInterval } from '../lab.js';
 import { floatingAddresses } from '../scenario/floating.js';
 import type { Scenario } from '../scenario/scenario.js';
-import type { MacLocationInterval } from '../lab.js';
 import { NetworkProbeProcess, type MacOnPortReport } from './prober.js';
 import { type Cable, switchPorts, type CablingPlan } from './wiring.js';
 

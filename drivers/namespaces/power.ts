@@ -1,10 +1,11 @@
 /** Simulates a node that loses power and boots again, including what a reboot preserves and what it resets. */
+
+import { isReachabilityFault, type Fault } from '../scenario/fault.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { runIpBatch, runOrThrow } from './shell.js';
 import { setUpNode, waitForLinksUp } from './topology.js';
 import { countFaultsHoldingPortDown, setSwitchPorts, type LabNetwork } from './wire-faults.js';
 import { hostCables } from './wiring.js';
-import { isReachabilityFault, type Fault } from '../scenario/fault.js';
 
 /** The suffix of the temporary namespace that holds a node's NICs while its own namespace is recreated. */
 const BETWEEN = 'boot';

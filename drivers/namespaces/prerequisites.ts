@@ -2,15 +2,16 @@
  * Checks what this host needs in order to run a scenario on its kernel. That includes whether this process may create
  * its own network namespaces.
  */
+
 import { existsSync } from 'node:fs';
+import { runToolSync } from '../host-tool.js';
+import type { LabUnavailableReason } from '../lab.js';
 import { isProgramInPath } from '../program.js';
+import { scenarioFaults } from '../scenario/scenario-faults.js';
 import type { Scenario } from '../scenario/scenario.js';
 import { withStandIns } from '../scenario/stand-ins.js';
-import type { LabUnavailableReason } from '../lab.js';
 import { lagUnavailableReason } from './lag.js';
 import { proberExecutablePath } from './prober.js';
-import { runToolSync } from '../host-tool.js';
-import { scenarioFaults } from '../scenario/scenario-faults.js';
 
 /** Maps each program that the lab runs to the Debian package that provides it. */
 const PROGRAMS: Record<string, string> = { ip: 'iproute2', nft: 'nftables' };

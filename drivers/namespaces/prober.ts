@@ -1,4 +1,5 @@
 /** Runs the native prober (the C files in `prober`) in a network namespace and collects its reports. */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { ObservedAnnouncement, ClientProbeReport, TcpConnectionReport } from '../lab.js';

@@ -1,4 +1,5 @@
 /** Observes when the instances of the lab's test program have finished their start, and when their processes are gone. */
+
 import { readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -3,6 +3,7 @@
  * faults. Its start leaves a process in its own session, as a daemon does. With the argument `serve` it stays in the
  * foreground. Once it has started, it leaves a file for `LabProgramObserver`.
  */
+
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ProgramFault } from '../scenario/fault.js';

@@ -6,6 +6,7 @@
  *     bridge ── p1 egress hook ──▶ node
  *                  └ dup / fwd ─▶ tap ─▶ relay ─▶ p1, marked
  */
+
 import type { Fault } from '../scenario/scenario.js';
 import { NetworkProbeProcess, compileProber } from './prober.js';
 import { runIpBatch, loadNftRules } from './shell.js';

@@ -2,13 +2,14 @@
  * Emulates the serial line in a scenario run with two pseudo terminals joined by `line/line.c`, at the configured baud
  * rate.
  */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Scenario, SerialFault } from '../scenario/scenario.js';
-import { labCommandDirectory } from './names.js';
 import { compileLabProgram } from './lab-program.js';
+import { labCommandDirectory } from './names.js';
 import type { UndoFault } from './wire-faults.js';
 
 interface Plan {

@@ -2,19 +2,20 @@
  * Runs the services that the packages' health checks probe in a scenario run: one HTTP server per port and node. It also
  * runs the clients that use them.
  */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { floatingAddresses } from '../scenario/floating.js';
 import type { HealthCheck, Package } from '../../src/config/cluster.js';
+import { destinationOfCheck } from '../../src/core/configured/check-kinds.js';
+import type { PortAttemptReport } from '../lab.js';
+import { floatingAddresses } from '../scenario/floating.js';
 import { localCheckPort } from '../scenario/lab-checks.js';
 import { allParsedClusters, parsedCluster } from '../scenario/parsed-cluster.js';
 import type { Scenario } from '../scenario/scenario.js';
-import type { UndoFault } from './wire-faults.js';
-import { destinationOfCheck } from '../../src/core/configured/check-kinds.js';
-import type { PortAttemptReport } from '../lab.js';
 import type { PortAttemptLine } from './port-client-process.js';
+import type { UndoFault } from './wire-faults.js';
 
 const PROGRAM = fileURLToPath(new URL('./service-process.js', import.meta.url));
 const CLIENT_PROGRAM = fileURLToPath(new URL('./port-client-process.js', import.meta.url));

@@ -2,10 +2,11 @@
  * Emulates the arbiter disks in a scenario run as files that this process serves (`fuse.ts`). Every node's daemon uses
  * the same path, and every injected fault is a behavior that a real disk can show.
  */
+
 import { readlinkSync, statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { ArbiterFault, Fault, Scenario } from '../scenario/scenario.js';
 import { deriveDiskKey, encodeHeader, recordOffset, MAX_NODE_SLOTS } from '../arbiter/disk/layout.js';
+import type { ArbiterFault, Fault, Scenario } from '../scenario/scenario.js';
 import { FUSE_ERRNO, FuseFile } from './fuse.js';
 import type { NamespaceResolver } from './topology.js';
 import { injectWireFault, type UndoFault, type LabNetwork } from './wire-faults.js';

@@ -1,4 +1,5 @@
 /** Runs the external programs that build a namespace lab and inject its faults: `ip`, `nft` and `cc`. */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { runTool, toolOutput } from '../host-tool.js';
 

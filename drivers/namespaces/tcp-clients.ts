@@ -1,4 +1,5 @@
 /** Translates the TCP connections of a scenario's client into arguments of the prober (prober/connection.c). */
+
 import type { Scenario } from '../scenario/scenario.js';
 
 export function tcpClientArguments({ tcp, sessions = [] }: Scenario['topology']['clients'][string]): string[] {

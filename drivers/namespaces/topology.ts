@@ -1,4 +1,5 @@
 /** Builds the topology that `wiring.ts` plans: namespaces, bridges, veth pairs, addresses and routes. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Scenario } from '../scenario/scenario.js';
 import { createLags } from './lag.js';

@@ -9,6 +9,7 @@
  *
  * Replies from client hosts are ignored, because they come from a conflicting host and not from a node.
  */
+
 import type { OwnershipInterval, SplitBrainInterval } from '../lab.js';
 import type { AddressOwnerProbeReport } from './prober.js';
 

@@ -2,9 +2,10 @@
  * Injects faults into cables, ports, trunks and switches. Each injection returns a function that undoes it. Links are
  * cut and frames are dropped at the switch's end, so nothing changes in the node's own namespace.
  */
+
+import { PING_BURST, SMALL_FRAME_MAX_BYTES } from '../scenario/fault.js';
 import { splitTrunkNameIntoSwitches } from '../scenario/scenario-layout.js';
 import type { Fault, LossFault } from '../scenario/scenario.js';
-import { PING_BURST, SMALL_FRAME_MAX_BYTES } from '../scenario/fault.js';
 import { runIpBatch, loadNftRules } from './shell.js';
 import type { NamespaceResolver } from './topology.js';
 import {

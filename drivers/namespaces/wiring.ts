@@ -5,6 +5,7 @@
  *     eth0 ═══ veth pair ═══ p1 ┐ bridge sw ┌ p3 ═ trunk ═ p1 ┐ bridge sw ┌ p2 ═══ veth pair ═══ eth1
  *                               └───────────┘                 └───────────┘
  */
+
 import { splitTrunkNameIntoSwitches } from '../scenario/scenario-layout.js';
 import type { NicRef, Scenario } from '../scenario/scenario.js';
 

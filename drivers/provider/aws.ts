@@ -1,4 +1,5 @@
 /** Moves an AWS Elastic IP, a secondary private address or the target of a VPC route, with the program `aws`. */
+
 import {
   NotFoundError,
   runCli,

@@ -1,4 +1,5 @@
 /** Reads the file of `NAME=value` lines that holds a provider's credentials. No error message quotes its content. */
+
 import { readFileSync, statSync } from 'node:fs';
 
 const OPEN_TO_OTHERS = 0o077;

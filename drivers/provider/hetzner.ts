@@ -1,4 +1,5 @@
 /** Moves a Hetzner Cloud floating IP with the program `hcloud`. */
+
 import { NotFoundError, runCli, type ProviderCli, type ProviderCommands } from './provider-cli.js';
 
 const HCLOUD: ProviderCli = {

@@ -5,6 +5,7 @@
  * For `baton check --host`, it also has the action `check`, which looks up the address and the IDs in
  * BATON_PROVIDER_IDS. It prints a line `missing=TEXT` or `unchecked=TEXT` for each problem.
  */
+
 import type { ShippedProvider } from '../../src/config/model/provider-address.js';
 import { RATE_LIMITED_EXIT_CODE } from '../../src/core/io/provider-command.js';
 import { readEnvironmentFile } from './environment-file.js';

@@ -1,4 +1,5 @@
 /** Finds and runs a provider's own command-line program, which does the authentication and speaks the API. */
+
 import { existsSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { isSecret, redactSecrets } from '../../src/core/configured/secret.js';

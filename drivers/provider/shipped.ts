@@ -1,4 +1,5 @@
 /** Lists the provider commands that baton ships, and locates the program that runs them in this installation. */
+
 import { fileURLToPath } from 'node:url';
 import type { ShippedProvider } from '../../src/config/model/provider-address.js';
 import { packageRoot } from '../../src/config/version.js';

@@ -1,4 +1,5 @@
 /** Defines the arguments that follow the name of a fault: which field each one fills, and how it is parsed. */
+
 import * as z from 'zod';
 import type { Ms } from '../../src/core/base/time.js';
 

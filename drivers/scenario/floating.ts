@@ -1,8 +1,9 @@
 /** Extracts the virtual IPs from a scenario's configuration file, even if a daemon would reject that file. */
+
+import { parseAddress } from '../../src/config/values/address.js';
 import { withZone } from '../../src/core/wire/ip.js';
 import { parsedCluster } from './parsed-cluster.js';
 import type { Scenario } from './scenario.js';
-import { parseAddress } from '../../src/config/values/address.js';
 
 export interface ScenarioFloatingAddress {
   package: string;

@@ -1,4 +1,5 @@
 /** Completes a scenario's topology with the VLANs that the names of the configured interfaces imply, such as `bond0.10`. */
+
 import type { Cluster, ClusterNode, NodeNet } from '../../src/config/cluster.js';
 import { parsePrefix, prefixContains } from '../../src/config/values/address.js';
 import { allParsedClusters } from './parsed-cluster.js';

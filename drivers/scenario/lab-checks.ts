@@ -1,4 +1,5 @@
 /** Connects health checks to the HTTP servers that the kernel lab runs on each node. */
+
 import type { CheckTarget } from '../../src/config/cluster.js';
 import { endpointOfCheck, loopbackAddresses } from '../../src/config/model/check-endpoint.js';
 import { buildHealthCheckFromConfig, check as checkSchema } from '../../src/config/schema/check-schema.js';

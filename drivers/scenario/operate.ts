@@ -1,5 +1,7 @@
 /** Parses the operator commands in a scenario's `do` steps, with the CLI's syntax, for a lab that has no CLI. */
+
 import { parseArgs } from 'node:util';
+import type { ConfigTextId } from '../../src/core/configured/revision.js';
 import {
   isRequestName,
   listRequestFields,
@@ -7,7 +9,6 @@ import {
   type RequestField,
 } from '../../src/core/io/request-fields.js';
 import { REPORTED_STATES, type OperatorRequest } from '../../src/core/request.js';
-import type { ConfigTextId } from '../../src/core/configured/revision.js';
 import { duration } from './scenario.js';
 
 const OPTIONS = {

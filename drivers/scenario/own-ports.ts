@@ -2,6 +2,7 @@
  * Decides on which ports a scenario's own commands start a server. The kernel lab answers local health checks with servers of its
  * own, and must leave these ports free.
  */
+
 import { readFileSync, statSync } from 'node:fs';
 import type { Cluster, CommandLine, Package } from '../../src/config/cluster.js';
 import { programsInStartOrder } from '../../src/core/placement/programs.js';

@@ -1,4 +1,5 @@
 /** Parses the configurations of a scenario as a daemon would. */
+
 import { stringify } from 'yaml';
 import type { Cluster } from '../../src/config/cluster.js';
 import { parseCluster } from '../../src/config/parse.js';

@@ -1,4 +1,5 @@
 /** Translates the faults of a scenario to those that a lab injects. */
+
 import { isCableFault, parseFault, type Fault } from './fault.js';
 import type { Scenario } from './scenario.js';
 

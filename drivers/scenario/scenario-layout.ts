@@ -1,4 +1,5 @@
 /** Derives the layout of a scenario, for its reports. */
+
 import type { ScenarioLayout, ScenarioLayoutNic } from '../../src/render/charts/site-layout.js';
 import { floatingAddresses } from './floating.js';
 import type { Scenario } from './scenario.js';

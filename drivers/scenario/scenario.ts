@@ -3,6 +3,7 @@
  * YAML file runs in both labs. `fault.ts` has the grammar of faults, and `scenario-run.ts` runs a scenario and checks
  * it.
  */
+
 import * as z from 'zod';
 import { name } from '../../src/config/schema/value-schemas.js';
 import { duration } from './fault-argument.js';

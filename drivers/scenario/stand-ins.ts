@@ -2,9 +2,10 @@
  * Decides what the kernel lab does with each key of a configuration file that a scenario names. Such a file describes real
  * servers, so nothing in it may be run, opened or written on this host. A key that is not in the table skips the scenario.
  */
+
+import { isRecord } from '../../src/core/base/guards.js';
 import { standInForCheck } from './lab-checks.js';
 import type { Scenario } from './scenario.js';
-import { isRecord } from '../../src/core/base/guards.js';
 
 type Mapping = Record<string, unknown>;
 

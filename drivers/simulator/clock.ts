@@ -2,6 +2,7 @@
  * Implements virtual time as an event queue that jumps from one event to the next. Events with the same time run in the
  * order in which they were scheduled.
  */
+
 import type { Ms } from '../../src/core/base/time.js';
 
 export interface Timer {

@@ -8,14 +8,14 @@
  *
  * network.ts builds the simulation, faults.ts injects faults into it, and trace.ts records what happens.
  */
+
 import type { Cluster } from '../../src/config/cluster.js';
+import type { Ms } from '../../src/core/base/time.js';
+import type { OperatorAnswer, OperatorRequest } from '../../src/core/request.js';
+import type { BriefStatus, JournalEntry, NodeStatus } from '../../src/core/status.js';
 import { floatingAddressIds } from '../../src/core/takeover/floating/floating-address.js';
 import { isLinkLocal } from '../../src/core/wire/ip.js';
-import { parseOperatorCommand } from '../scenario/operate.js';
-import { cableFaultDurationMs, isProviderFault, type Fault, type Scenario } from '../scenario/scenario.js';
-import type { Ms } from '../../src/core/base/time.js';
-import type { BriefStatus, JournalEntry, NodeStatus } from '../../src/core/status.js';
-import type { OperatorAnswer, OperatorRequest } from '../../src/core/request.js';
+import { FaultHistory } from '../fault-history.js';
 import type {
   ObservedAnnouncement,
   CommandResult,
@@ -31,28 +31,29 @@ import type {
   ProgramInterval,
 } from '../lab.js';
 import { isConfiguredRoute, formatRoute } from '../route-text.js';
-import { CLIENT_NIC, SimulatedClientProber, type Client } from './clients/client.js';
+import { parseOperatorCommand } from '../scenario/operate.js';
+import { FaultStateError } from '../scenario/scenario-error.js';
+import { faultsOnBondPorts, scenarioFaults } from '../scenario/scenario-faults.js';
+import { cableFaultDurationMs, isProviderFault, type Fault, type Scenario } from '../scenario/scenario.js';
 import { ClientLoad } from './clients/client-load.js';
+import { CLIENT_NIC, SimulatedClientProber, type Client } from './clients/client.js';
 import { ScenarioConfigFiles } from './daemon/cluster-files.js';
 import { Daemon, type DaemonOptions } from './daemon/daemon.js';
+import { SimulatedKeys } from './daemon/key-file.js';
+import { simulateKeygen } from './daemon/keygen.js';
+import { SimulatedFlightRecordings } from './daemon/recordings.js';
 import { injectFault } from './faults/faults.js';
 import { SimulatedFenceAgents } from './fencing/fence-programs.js';
 import type { Host } from './host/host.js';
 import { BOOT_MS, powerOff } from './host/power.js';
 import { buildNetwork, hasDiskArbiter, isArbiterUsable, createClonedHost, type Network } from './network/network.js';
 import { MacLocationTracker } from './network/port-watch.js';
-import { SimulatedKeys } from './daemon/key-file.js';
-import { simulateKeygen } from './daemon/keygen.js';
+import { connectRouter } from './network/routed-network.js';
 import { SimulatedProviderCommands } from './provider/provider-commands.js';
 import { connectProvider, trackTranslatedAddresses } from './provider/provider-network.js';
-import { SimulatedFlightRecordings } from './daemon/recordings.js';
-import { connectRouter } from './network/routed-network.js';
 import { formatSimulationTrace, type TraceLine } from './trace.js';
 import { AddressOwnerWatcher } from './watcher.js';
 import { SimulationEnvironment } from './wire.js';
-import { FaultStateError } from '../scenario/scenario-error.js';
-import { FaultHistory } from '../fault-history.js';
-import { faultsOnBondPorts, scenarioFaults } from '../scenario/scenario-faults.js';
 
 /** The time before any daemon starts, long enough for the kernels to set up their link-local addresses. */
 const SETTLE_MS: Ms = 3000;

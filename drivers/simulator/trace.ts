@@ -2,6 +2,7 @@
  * Formats a simulation run as text, with one line per event: time, host and description. Identical runs give identical
  * text.
  */
+
 import type { Ms } from '../../src/core/base/time.js';
 
 export interface TraceLine {

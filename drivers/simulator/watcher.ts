@@ -3,13 +3,14 @@
  * have the address on a NIC and allow it through their nftables rules. A provider address that is on no NIC belongs to
  * the host to which the provider directs it, if its package runs there.
  */
+
 import { withoutZone } from '../../src/core/wire/ip.js';
 import type { OwnershipInterval, SplitBrainInterval } from '../lab.js';
-import { Port } from './network/bridge.js';
 import type { Host } from './host/host.js';
 import { Macvlan } from './kernel/macvlan.js';
-import type { Network } from './network/network.js';
 import type { Nic } from './kernel/nic.js';
+import { Port } from './network/bridge.js';
+import type { Network } from './network/network.js';
 import type { SimulationEnvironment } from './wire.js';
 
 export class AddressOwnerWatcher {

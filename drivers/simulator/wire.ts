@@ -6,12 +6,13 @@
  * trace records what it crossed, so a program that sends a thousand requests per second is simulated once, and again
  * only after the simulation has changed.
  */
+
+import type { Ms } from '../../src/core/base/time.js';
 import type { decodeArp } from '../../src/core/wire/arp.js';
 import type { decodeNdp } from '../../src/core/wire/ndp.js';
-import type { Ms } from '../../src/core/base/time.js';
 import { Clock } from './clock.js';
-import { Random } from './random.js';
 import { SharedDiskMountTracker } from './fencing/storage.js';
+import { Random } from './random.js';
 
 export interface Packet {
   /** The number of masquerading hosts that have forwarded the packet. */

@@ -2,8 +2,9 @@
  * Implements `baton check --cluster`, which uses the reports of the running daemons to check that every node is ready
  * for its packages.
  */
-import type { ProgramFinding } from '../host/programs/program-finding.js';
+
 import type { NodeStatus } from '../core/status.js';
+import type { ProgramFinding } from '../host/programs/program-finding.js';
 
 export function checkClusterPrerequisites({ packages }: NodeStatus): ProgramFinding[] {
   const errorFinding = (text: string, fix: string): ProgramFinding => ({ severity: 'error', text, fix });

@@ -2,17 +2,18 @@
  * The base class of all commands. It defines the path flags for the daemon and the configuration file, and formats
  * errors.
  */
+
 import { Command, Errors, Flags, ux, type Interfaces } from '@oclif/core';
+import { ScenarioError } from '../../drivers/scenario/scenario-error.js';
 import { Control, isOnlyTieBreaker, NoDaemon, NotRunning, Refused } from '../client/control.js';
-import { escapeControlCharactersDeep, toTerminalSafeJson } from '../config/reading/characters.js';
 import { KeyError } from '../config/key.js';
 import { ClusterFileError } from '../config/problem.js';
+import { escapeControlCharactersDeep, toTerminalSafeJson } from '../config/reading/characters.js';
 import type { RefusalCode } from '../core/request.js';
 import { DEFAULT_PATHS } from '../host/default-paths.js';
 import { StartupError } from '../host/startup-error.js';
 import { wrapWords } from '../render/text/wrap.js';
 import { FaultError, SimulationError } from '../simulation/what-if/fault-error.js';
-import { ScenarioError } from '../../drivers/scenario/scenario-error.js';
 import { EXIT } from './exit.js';
 import { repeatPathFlags, resolvePathFlags } from './output/path-flags.js';
 import { adviseOnSetup, isKeepalivedRunning, unusualStartAdvice } from './setup/start-advice.js';

@@ -2,19 +2,20 @@
  * The base class of the `copy` commands. They copy files in their own process, under the same locks and rules as
  * scheduled copies.
  */
+
 import { Args, Flags } from '@oclif/core';
 import type { Control } from '../client/control.js';
-import { parseCluster } from '../config/parse.js';
-import { unknownNameMessage } from '../config/problem.js';
 import { NotActiveNodeError, runCopyJob, type CopyRunOptions } from '../companion/copy/run.js';
 import { copyTasksForNode, type CopyOutcome, type CopyTask } from '../companion/copy/task.js';
+import { parseCluster } from '../config/parse.js';
+import { unknownNameMessage } from '../config/problem.js';
 import { redactArguments } from '../config/redaction/secrets.js';
 import { isDeepEqual } from '../core/base/equality.js';
+import { colorizerFor } from '../render/text/colors.js';
+import { formatCount } from '../render/text/words.js';
 import { BatonCommand, EXIT, CommandFailure } from './command.js';
 import { runInterruptible } from './interruption.js';
 import { copyOutcomeLines } from './output/copy-text.js';
-import { colorizerFor } from '../render/text/colors.js';
-import { formatCount } from '../render/text/words.js';
 import { ProgressLine } from './progress-line.js';
 import { readTrustedClusterFile } from './trusted-file.js';
 

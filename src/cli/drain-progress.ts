@@ -1,4 +1,5 @@
 /** Shows the progress of drains while a command waits, and adds their state to its result. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Control } from '../client/control.js';
 import { PLANNED_MOVE_KINDS, type OperatorRequest } from '../core/request.js';

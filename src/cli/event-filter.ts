@@ -1,6 +1,7 @@
 /** The filters of `baton events`. */
-import type { JournalLine } from '../core/reporting/daemon-status.js';
+
 import { parseDuration } from '../config/values/duration.js';
+import type { JournalLine } from '../core/reporting/daemon-status.js';
 import type { NodeStatus } from '../core/status.js';
 
 const DAY_MS = 86_400_000;

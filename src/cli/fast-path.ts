@@ -2,17 +2,18 @@
  * Runs the most common commands without oclif, because loading oclif takes more CPU time than the commands do. Any
  * unusual case, such as a usage error or a daemon that does not answer, is left to the regular oclif command.
  */
+
 import { parseArgs } from 'node:util';
 import { Control } from '../client/control.js';
 import { escapeControlCharactersDeep, toTerminalSafeJson } from '../config/reading/characters.js';
-import { resolvePathOption } from '../host/default-paths.js';
 import { versionLine } from '../config/version.js';
-import { exitWhenStdoutCloses } from './interruption.js';
+import { resolvePathOption } from '../host/default-paths.js';
+import { buildStatusDocument } from '../render/status-document.js';
 import { colorizerFor } from '../render/text/colors.js';
+import { exitWhenStdoutCloses } from './interruption.js';
 import { checkAsPlugin, failedCheck, formatPluginResult, type PluginResult } from './monitoring-plugin.js';
 import { helpText } from './output/help-text.js';
 import { repeatPathFlags } from './output/path-flags.js';
-import { buildStatusDocument } from '../render/status-document.js';
 import { statusText } from './output/status-text.js';
 import { printLines, terminalSize } from './terminal.js';
 

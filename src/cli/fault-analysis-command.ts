@@ -2,13 +2,14 @@
  * The base class of `baton audit` and `baton what-if`, which predict the effect of faults on the running cluster or on
  * the cluster that a configuration file describes.
  */
+
+import { NoDaemon } from '../client/control.js';
 import { readClusterFile } from '../config/parse.js';
 import { reservedNodeNameProblem } from '../config/rules/reserved-names.js';
+import { shellWord } from '../config/shell-quote.js';
 import type { WhatIfSituation } from '../simulation/what-if/situation.js';
-import { NoDaemon } from '../client/control.js';
 import { BatonCommand, EXIT, CommandFailure } from './command.js';
 import { runInterruptible } from './interruption.js';
-import { shellWord } from '../config/shell-quote.js';
 
 export abstract class FaultAnalysisCommand extends BatonCommand {
   /**

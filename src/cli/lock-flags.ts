@@ -1,4 +1,5 @@
 /** The flags of the commands that lock a NIC, a package or a node. */
+
 import { Flags, type Interfaces } from '@oclif/core';
 import { parseDuration } from '../config/values/duration.js';
 import type { LockParameters } from '../core/request.js';

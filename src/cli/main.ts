@@ -2,11 +2,12 @@
  * Runs any command through oclif. The commands and oclif are bundled into a few files (bin/bundle.mjs), because
  * resolving hundreds of modules takes longer than loading them.
  */
+
+import { fileURLToPath } from 'node:url';
 import { Config, run, settings } from '@oclif/core';
 import { Exit, handle } from '@oclif/core/handle';
-import { fileURLToPath } from 'node:url';
-import { packageRoot } from '../config/version.js';
 import { escapeControlCharacters } from '../config/reading/characters.js';
+import { packageRoot } from '../config/version.js';
 
 /** How long an open connection or a hung child process may keep the process alive after its command has finished. */
 const EXIT_GRACE_MS = 2000;

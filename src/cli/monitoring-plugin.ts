@@ -1,4 +1,5 @@
 /** Implements `baton status --nagios`, which follows the Monitoring Plugins Development Guidelines. */
+
 import { Control, isOnlyTieBreaker, NoDaemon, Refused } from '../client/control.js';
 import { escapeControlCharactersDeep } from '../config/reading/characters.js';
 import type { NodeStatus } from '../core/status.js';

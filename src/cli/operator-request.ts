@@ -1,4 +1,5 @@
 /** Sends an operator's request to the daemon, and returns its answer or throws its refusal. */
+
 import type { Control } from '../client/control.js';
 import { unknownNameMessage } from '../config/problem.js';
 import type { OperatorAnswer, OperatorRequest } from '../core/request.js';

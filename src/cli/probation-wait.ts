@@ -2,11 +2,12 @@
  * Waits until a configuration revision has passed its probation period or has been rolled back. The daemon may restart
  * in the meantime.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Control, NoDaemon } from '../client/control.js';
+import { escapeControlCharactersDeep } from '../config/reading/characters.js';
 import type { NodeStatus } from '../core/status.js';
 import { CommandFailure } from './command.js';
-import { escapeControlCharactersDeep } from '../config/reading/characters.js';
 
 const POLL_INTERVAL_MS = 50;
 const RESTART_TIMEOUT_MS = 30_000;

@@ -1,4 +1,5 @@
 /** Shows a one-line progress message, but only on a terminal. `end` erases the line. */
+
 import { redrawLine } from './terminal.js';
 
 export class ProgressLine {

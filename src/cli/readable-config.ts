@@ -1,4 +1,5 @@
 /** Gets the configuration for a command that users other than root may run. */
+
 import { constants } from 'node:fs';
 import { isAccessDenied } from '../../drivers/file-access.js';
 import { Control } from '../client/control.js';

@@ -2,6 +2,7 @@
  * Runs shell scripts on another host, either as root or through sudo. All scripts share one SSH connection, because
  * each login may ask for a password, and firewalls limit their rate. ssh prompts for its own passwords on the terminal.
  */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { runToolSync } from '../../drivers/host-tool.js';

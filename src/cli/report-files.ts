@@ -1,4 +1,5 @@
 /** Writes the reports of scenario runs to files: HTML for people, and JUnit XML for tools. */
+
 import { existsSync } from 'node:fs';
 import { access, constants, mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';

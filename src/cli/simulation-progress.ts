@@ -1,4 +1,5 @@
 /** Shows the progress of a simulation on standard error, even if that is a log file or a pipe. */
+
 import { ProgressLine } from './progress-line.js';
 import { printLines } from './terminal.js';
 

@@ -1,4 +1,5 @@
 /** Parses the `--since` flag of the commands that look back in time. */
+
 import { CommandFailure, EXIT } from './command.js';
 import { parseTime } from './event-filter.js';
 

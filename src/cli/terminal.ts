@@ -1,4 +1,5 @@
 /** Writes the text output of all commands, so that control characters are escaped in one place. */
+
 import { sanitizeForTerminal } from '../render/text/colors.js';
 
 const CLEAR_SCREEN = '\u001b[H\u001b[2J\u001b[3J';

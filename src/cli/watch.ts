@@ -1,4 +1,5 @@
 /** Implements the `--watch` flag of the commands that have one. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NoDaemon } from '../client/control.js';
 import { colorizerFor } from '../render/text/colors.js';

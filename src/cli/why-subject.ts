@@ -1,4 +1,5 @@
 /** Translates the other ways to name a subject of `baton why` to the name that the status uses. */
+
 import type { Control } from '../client/control.js';
 import type { Cluster } from '../config/cluster.js';
 import { configuredArbiter } from '../config/model/arbiter.js';

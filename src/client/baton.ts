@@ -2,14 +2,15 @@
  * Provides the client for programs that outlive a single batond process. `Control` is one connection, and `Baton` opens
  * such connections as needed.
  */
+
 import { setMaxListeners } from 'node:events';
+import type { DaemonStatus, JournalLine } from '../core/reporting/daemon-status.js';
 import type { OperatorAnswer, OperatorRequest, ReportedState } from '../core/request.js';
+import type { StatusDocument } from '../render/status-document.js';
 import { MoveAwareCalls, type Calls, type CallsOptions } from './calls.js';
 import { closeOnAbort, connectWithin, pauseBeforeReconnect } from './connection.js';
 import { NoDaemon, Refused, Unresponsive, type Control } from './control.js';
-import type { DaemonStatus, JournalLine } from '../core/reporting/daemon-status.js';
 import { MoveWatch, type MoveListener } from './move-watch.js';
-import type { StatusDocument } from '../render/status-document.js';
 
 export interface BatonOptions {
   /**

@@ -2,6 +2,7 @@
  * Wraps an application's calls to a virtual IP. Calls are held while the package moves, and are retried where
  * that is safe.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { nextBackOffMs } from '../core/base/back-off.js';
 import type { MoveListener } from './move-watch.js';

@@ -1,4 +1,5 @@
 /** Connects to a batond that may be in the middle of a restart. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Control, NoDaemon } from './control.js';
 

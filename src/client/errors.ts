@@ -1,4 +1,5 @@
 /** Defines the errors of the client. Each has a stable `code`, which docs/reference/client-api.md explains. */
+
 import type { RefusalCode } from '../core/request.js';
 
 export type NoDaemonCode = 'not-running' | 'unresponsive' | 'connection-closed' | 'untrusted-socket' | RefusalCode;

@@ -1,4 +1,5 @@
 /** Defines the history of loss and latency that the control socket returns. Times are milliseconds since 1970. */
+
 import type { Ms } from '../core/base/time.js';
 
 export const MINUTE_MS: Ms = 60_000;

@@ -3,6 +3,7 @@
  * warnings of planned moves. Everything else is read from the status, because a move appears only in the event logs of
  * its source, its target and the coordinator.
  */
+
 import { backOffDelayMs } from '../core/base/back-off.js';
 import { isEventUsedFor } from '../core/event-catalog.js';
 import { closeOnAbort, connectWithin, pauseBeforeReconnect } from './connection.js';

@@ -2,6 +2,7 @@
  * Defines the notification message. Webhooks and commands receive exactly this object as JSON, so its fields are a
  * stable interface (docs/operating/notifications.md).
  */
+
 import type { NotifyEvent, NotifyTopic, Severity } from '../config/model/notify-events.js';
 
 export interface Failover {

@@ -2,6 +2,7 @@
  * Derives the structured fields that versions up to 0.4.0 lack from the sentences that they send. This is the only code that may read
  * baton's own sentences. Its results can be coarser than the real data.
  */
+
 import type { Avoidance } from '../core/base/avoidance.js';
 import type { Reason } from '../core/reporting/reason.js';
 import type { ClusterRequest } from '../core/request.js';

@@ -2,6 +2,7 @@
  * Describes a package that is leaving its node. This file turns batond's warnings and status snapshots into matching
  * pairs of departure and arrival events, without doing any I/O.
  */
+
 import { causesWhere, causeTraits } from '../core/reporting/placement-causes.js';
 import type { MoveOrder } from '../core/request.js';
 import type { NodeStatus, PackageStatus } from '../core/status.js';

@@ -3,12 +3,13 @@
  * notifications, and runs drills and file replication. It is a separate process so that no browser, mail server or
  * library can block the daemon, and so that it costs nothing if these features are unused.
  */
+
 import { readdirSync, writeFileSync } from 'node:fs';
 import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { returnFreedMemory } from '../host/freed-memory.js';
-import type { CompanionServiceName } from '../core/reporting/cause.js';
 import { Control } from '../client/control.js';
+import type { CompanionServiceName } from '../core/reporting/cause.js';
+import { returnFreedMemory } from '../host/freed-memory.js';
 import {
   enabledCompanionServices,
   COMPANION_SHUTDOWN_TIMEOUT_MS,

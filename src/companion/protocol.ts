@@ -2,8 +2,9 @@
  * Defines the IPC messages between batond and its companion process. Everything else goes through the control socket,
  * as for any other client.
  */
-import { COMPANION_SERVICES, type CompanionServiceName } from '../core/reporting/cause.js';
+
 import type { Cluster } from '../config/cluster.js';
+import { COMPANION_SERVICES, type CompanionServiceName } from '../core/reporting/cause.js';
 
 /** The time that the companion process has to clean up after batond disconnects. */
 export const COMPANION_SHUTDOWN_TIMEOUT_MS = 8000;

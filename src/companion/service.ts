@@ -1,4 +1,5 @@
 /** Defines a companion service, which is one of the tasks of the companion process, and the context that it receives. */
+
 import type { Control } from '../client/control.js';
 import type { CompanionConfig } from './protocol.js';
 

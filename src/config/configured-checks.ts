@@ -1,4 +1,5 @@
 /** Lists the checks that a package's configuration can make a node run. */
+
 import type { HealthCheck, Package } from './cluster.js';
 
 /** Returns the health checks and the outside checks, which have the same privileges and can hold the same secrets. */

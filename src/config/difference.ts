@@ -1,4 +1,5 @@
 /** One difference between two configuration files, described with the keys and values as they are written in the files. */
+
 import { isDeepStrictEqual } from 'node:util';
 
 export interface ConfigDifference {

@@ -1,4 +1,5 @@
 /** Determines how many nodes must be restarted with an edited file before it replaces the active configuration (rule F9). */
+
 import type { ConfigTextId, Draft } from '../core/configured/revision.js';
 import type { Cluster } from './cluster.js';
 

@@ -1,4 +1,5 @@
 /** Edits the text of a configuration file while preserving its comments and the spelling of its values. */
+
 import { isMap, isNode, isScalar, isSeq, visit, type Document } from 'yaml';
 import { portableYamlText } from './portable-yaml.js';
 import { parseConfigYaml } from './reading/yaml-reader.js';

@@ -2,6 +2,7 @@
  * Builds the commands for the `hostname`, `route` and `rule` resources. Each is idempotent. A failure exits with 2, so
  * that another node may try, and a monitor exits with 7 if the resource is certainly absent.
  */
+
 import { PACKAGE_ROUTE_PROTOCOL } from '../core/input.js';
 import type { CommandLine, PackageProgram, PackageResource } from './cluster.js';
 import {

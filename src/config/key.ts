@@ -2,12 +2,13 @@
  * Reads and writes the cluster key, which is one line of 64 hex digits in a file that only its owner may read. During a
  * rotation the file has two lines, with the newer key last.
  */
+
 import { createHash, randomBytes } from 'node:crypto';
 import { closeSync, constants, fstatSync, fsyncSync, openSync, rmSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { readFailureReason, readOpenFile } from './reading/bounded-file.js';
 import { findInvisibleCharacter } from './reading/characters.js';
 import { TEXT_FILE_MAX_BYTES, decodeTextFile } from './reading/text-file.js';
-import { readFailureReason, readOpenFile } from './reading/bounded-file.js';
 import { replaceFileSync } from './replace-file.js';
 import { shellWord } from './shell-quote.js';
 

@@ -3,14 +3,10 @@
  *
  *   text ──yaml──▶ document ──schema──▶ ClusterOfFile ──compose──▶ Cluster ──▶ consistency and timing checks
  */
+
 import type { z } from 'zod';
 import type { Cluster } from './cluster.js';
 import { buildClusterFromParsedFile } from './compose.js';
-import { findInconsistencies } from './rules/consistency.js';
-import { YamlDocumentError, parseConfigYaml, type ParsedYaml } from './reading/yaml-reader.js';
-import { findConfigWarnings } from './rules/warnings.js';
-import { detectOtherConfigFormat } from './reading/foreign-file.js';
-import { addLineAndColumnToFinding } from './reading/position.js';
 import {
   ClusterFileError,
   closestMatch,
@@ -25,12 +21,17 @@ import {
   type ConfigFinding,
   type LocatedConfigProblem,
 } from './problem.js';
-import { describeValueWithoutSecrets, keyWithoutSecrets, pathWithoutSecrets } from './redaction/problem-text.js';
-import { clusterSchema } from './schema/schema.js';
-import { readTextFile } from './reading/text-file.js';
-import { findTimingViolations } from './timing.js';
 import { readFailureReason } from './reading/bounded-file.js';
+import { detectOtherConfigFormat } from './reading/foreign-file.js';
+import { addLineAndColumnToFinding } from './reading/position.js';
+import { readTextFile } from './reading/text-file.js';
+import { YamlDocumentError, parseConfigYaml, type ParsedYaml } from './reading/yaml-reader.js';
+import { describeValueWithoutSecrets, keyWithoutSecrets, pathWithoutSecrets } from './redaction/problem-text.js';
+import { findInconsistencies } from './rules/consistency.js';
 import { findOversizedSections } from './rules/size-limits.js';
+import { findConfigWarnings } from './rules/warnings.js';
+import { clusterSchema } from './schema/schema.js';
+import { findTimingViolations } from './timing.js';
 
 export interface ClusterFile {
   cluster: Cluster;

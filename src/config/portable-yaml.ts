@@ -2,6 +2,7 @@
  * Writes YAML that keeps its meaning when another tool reads and saves it. Ansible and Salt use PyYAML, which implements
  * YAML 1.1 and would turn `-0` into `0`, `010` into `8`, and the key `on` into `true`.
  */
+
 import { Document, Scalar, Schema, visit, type SchemaOptions, type ToStringOptions } from 'yaml';
 
 /** These words are not strings to other tools either, but they are saved as they were written. */

@@ -1,4 +1,5 @@
 /** Describes, locates and formats the problems in a configuration file. */
+
 import { escapeControlCharacters } from './reading/characters.js';
 
 /** The keys and list indexes that lead from the top of the file to a value. */

@@ -6,6 +6,7 @@
  * A file that is itself a mount point, as is usual in a container, cannot be replaced. It is overwritten instead, which
  * is not atomic.
  */
+
 import fs, { type Stats } from 'node:fs';
 import { dirname, isAbsolute } from 'node:path';
 

@@ -3,8 +3,9 @@
  * tables. They are separate from the schema because the daemon must not load zod; test/config/secret-fields-slow.test.ts walks the
  * schema and fails for each key that is missing here.
  */
-import type { NotifyDestination } from './model/notification.js';
+
 import type { CheckKey } from '../core/configured/check-kinds.js';
+import type { NotifyDestination } from './model/notification.js';
 
 export type Secrecy =
   /** No part of the value is secret. */

@@ -2,14 +2,15 @@
  * The credentials of a tie-breaker, which are all that it knows about its cluster. Its keys are one-way derivations of
  * the cluster keys, and are good only for authenticating the messages between the nodes and the tie-breaker.
  */
+
 import { createHmac } from 'node:crypto';
 import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { KeyError } from './key.js';
 import { MIB, readFailureReason, readRegularFileSync } from './reading/bounded-file.js';
 import { STORED_FORMAT, whyFormatIsUnknown } from './reading/stored-format.js';
-import { isTieBreakerPort, parseTieBreakerAddress } from './values/tie-breaker-address.js';
 import { shellWord } from './shell-quote.js';
+import { isTieBreakerPort, parseTieBreakerAddress } from './values/tie-breaker-address.js';
 
 export const DEFAULT_CREDENTIALS_PATH = '/etc/baton/tie-breaker.key';
 

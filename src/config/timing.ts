@@ -2,9 +2,10 @@
  * Defines the timing profiles and the rules that timing settings must satisfy. A lease must have certainly expired
  * before another node stops waiting for it, and a NIC must be polled more than once before it is marked down.
  */
-import type { Timing } from './cluster.js';
+
 import type { Ms } from '../core/base/time.js';
 import { leaseMs, safeWaitForLeaseExpiryMs } from '../core/membership/leases/lease-duration.js';
+import type { Timing } from './cluster.js';
 import { formatConfigDuration } from './values/duration.js';
 
 export type TimingProfile = 'default' | 'fast' | 'calm';

@@ -2,8 +2,9 @@
  * The catalog of events. An event code exists only by having an entry here, so an unclassified event does not compile.
  * docs/reference/events.md gives the meaning and the fields of each code, in the same order.
  */
-import { causeTraits } from './reporting/placement-causes.js';
+
 import type { EventCondition, EventTraits, EventUse } from './reporting/event-traits.js';
+import { causeTraits } from './reporting/placement-causes.js';
 
 function causeIs(...causes: string[]): EventCondition {
   return ({ cause }) => causes.includes(cause);

@@ -1,4 +1,5 @@
 /** Defines the requests that an operator can send to a node, and their responses. */
+
 import type { ConfigTextId } from './configured/revision.js';
 
 export interface LockParameters {

@@ -1,19 +1,19 @@
 /** Defines the event log entries and status types that the daemon, the CLI, the web console and the tests share. */
-import type { BondPortStatus, BondStatus, SharedBond } from './reporting/bond-status.js';
-import type { HeartbeatCable } from './configured/heartbeat-cables.js';
+
 import type { Avoidance } from './base/avoidance.js';
-import type { DrainOutcome } from './io/relay.js';
-import type { ReadinessTest } from './wire/health-flags.js';
-import type { HealthReason, NicHealth } from './reporting/nic-health.js';
+import type { HeartbeatCable } from './configured/heartbeat-cables.js';
 import type { JournalEvent } from './event-catalog.js';
+import type { DrainOutcome } from './io/relay.js';
+import type { BondPortStatus, BondStatus, SharedBond } from './reporting/bond-status.js';
+import type { HealthReason, NicHealth } from './reporting/nic-health.js';
+import type { ReadinessTest } from './wire/health-flags.js';
 
 export type { DownReason, HealthReason, NicHealth, SuspectReason, NicUpCaveat } from './reporting/nic-health.js';
 import type { Ms } from './base/time.js';
-import type { ProgramRun, UnlistedAddress } from './input.js';
-import type { Reason } from './reporting/reason.js';
-import type { ClusterRequest } from './request.js';
-import type { LinkDetails, LinkQualityStatus } from './reporting/link-status.js';
 import type { Revision, RevisionOrigin } from './configured/revision.js';
+import type { ProgramRun, UnlistedAddress } from './input.js';
+import type { LinkDetails, LinkQualityStatus } from './reporting/link-status.js';
+import type { Reason } from './reporting/reason.js';
 import type {
   SilenceDoubt,
   PortStatus,
@@ -21,6 +21,7 @@ import type {
   ReachabilityEvidence,
   StandbyFault,
 } from './reporting/status-details.js';
+import type { ClusterRequest } from './request.js';
 
 /**
  * One event log entry, which records a transition with its old and new value, cause and evidence. `at` is in

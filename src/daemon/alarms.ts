@@ -2,9 +2,8 @@
  * Tracks alarms about the daemon's own files and port, which the state machine does not know about. They are reported
  * like the state machine's alarms.
  */
-import { monotonicMs } from '../../drivers/linux/runtime/wake-timer.js';
 
-import type { Alarm, JournalEntry } from '../core/status.js';
+import { monotonicMs } from '../../drivers/linux/runtime/wake-timer.js';
 import type { AlarmFacts, DaemonAlarm } from '../core/reporting/alarm.js';
 import {
   alarmClearedEvent,
@@ -14,6 +13,7 @@ import {
   updatedAlarm,
   type RaisedAlarm,
 } from '../core/reporting/journal.js';
+import type { Alarm, JournalEntry } from '../core/status.js';
 import { alarmWords } from '../render/alarm/catalog.js';
 
 export class DaemonAlarms {

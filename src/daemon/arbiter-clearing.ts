@@ -2,11 +2,12 @@
  * Removes a previous cluster's data from the arbiter, so that a new cluster with the same name can be formed. A running
  * cluster writes to its arbiter periodically. If such writes are detected, nothing is removed unless forced.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
-import { readArbiterDisk, wipeArbiterDisk, type ArbiterDiskSnapshot } from '../../drivers/arbiter/disk/wipe.js';
 import { DiskError } from '../../drivers/arbiter/disk/device.js';
-import { EtcdArbiter } from '../../drivers/arbiter/etcd.js';
+import { readArbiterDisk, wipeArbiterDisk, type ArbiterDiskSnapshot } from '../../drivers/arbiter/disk/wipe.js';
 import { formatEtcdFailure, type EtcdFailure } from '../../drivers/arbiter/etcd-errors.js';
+import { EtcdArbiter } from '../../drivers/arbiter/etcd.js';
 import { TieBreakerArbiter } from '../../drivers/arbiter/tie-breaker/client.js';
 import {
   describeTieBreaker,
@@ -16,8 +17,8 @@ import {
 import type { Arbiter, Cluster } from '../config/cluster.js';
 import { readClusterKeys } from '../config/key.js';
 import type { TieBreakerAddress } from '../config/values/tie-breaker-address.js';
-import type { ArbiterRecord } from '../core/membership/arbiter/arbiter-record.js';
 import type { Ms } from '../core/base/time.js';
+import type { ArbiterRecord } from '../core/membership/arbiter/arbiter-record.js';
 import { ARBITER_WRITE_INTERVAL_MAX_MS } from '../core/membership/arbiter/arbiter.js';
 import { NODE_TIMEOUTS_PER_DISK_REWRITE } from '../core/membership/arbiter/disk-arbiter.js';
 import { ARBITER_VOTER_NAME } from '../core/membership/replication/cluster-state.js';

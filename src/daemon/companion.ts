@@ -2,9 +2,9 @@
  * Supervises the companion process (src/companion), which runs the web console, metrics, notifications and similar
  * services. It runs while the configuration enables at least one of them, and is restarted if it dies.
  */
+
 import { fork, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import { COMPANION_SERVICES } from '../core/reporting/cause.js';
 import {
   enabledCompanionServices,
   COMPANION_SHUTDOWN_TIMEOUT_MS,
@@ -12,6 +12,7 @@ import {
   type CompanionAlarmMessage,
 } from '../companion/protocol.js';
 import { packageRoot } from '../config/version.js';
+import { COMPANION_SERVICES } from '../core/reporting/cause.js';
 import { SMALL_HEAP_FLAGS } from '../host/small-heap.js';
 import type { DaemonAlarms } from './alarms.js';
 

@@ -1,4 +1,5 @@
 /** Tests each fence agent's device with the `monitor` action, which changes nothing. */
+
 import { readMetadata } from '../../drivers/agent/metadata.js';
 import { runConfiguredCommand } from '../../drivers/agent/run-once.js';
 import type { Cluster, FenceAgent } from '../config/cluster.js';

@@ -1,4 +1,5 @@
 /** Checks the key file for changes once per second, so that a key rotation needs no restart. */
+
 import { stat } from 'node:fs/promises';
 import { keyId, readClusterKeys } from '../config/key.js';
 import { fileChangeStamp } from './revisions/file-stamp.js';

@@ -2,14 +2,15 @@
  * The entry point of `baton daemon` as the service starts it. It does not use oclif, which would stay in memory for as
  * long as the daemon runs.
  */
+
 import { parseArgs } from 'node:util';
 import { keeperExecutablePath } from '../../drivers/keeper/unit.js';
 import { replaceProcess } from '../../drivers/linux/native/spawn.js';
 import { escapeControlCharactersDeep } from '../config/reading/characters.js';
-import { runDaemon } from './batond.js';
 import { resolvePathOption } from '../host/default-paths.js';
-import type { DaemonOptions } from './startup/preflight.js';
 import { StartupError } from '../host/startup-error.js';
+import { runDaemon } from './batond.js';
+import type { DaemonOptions } from './startup/preflight.js';
 
 /**
  * Parses the daemon's arguments. Returns null if the full CLI must handle them, as for `--help`, `--gate-only` or a

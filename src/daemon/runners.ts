@@ -2,10 +2,13 @@
  * Runs everything that the main thread executes for the engine thread: fence agents, health checks, the watchdog and,
  * through the keeper (the process supervisor), the packages' programs.
  */
+
 import type { AgentAction, AgentChannelInput } from '../../drivers/agent/agent-port.js';
+import { CheckQueue } from '../../drivers/agent/check-queue.js';
 import { UnknownCheckResultTimeout } from '../../drivers/agent/check-runner.js';
 import { getCommandLauncher, reserveLauncherOrDirectSpawn } from '../../drivers/agent/launcher.js';
 import { AgentRunner } from '../../drivers/agent/runner.js';
+import { ServiceWatch } from '../../drivers/agent/service-watch.js';
 import { KeeperClient, type KeeperOptions } from '../../drivers/keeper/keeper.js';
 import { monotonicMs } from '../../drivers/linux/runtime/wake-timer.js';
 import { Watchdog } from '../../drivers/linux/watchdog/watchdog.js';
@@ -13,8 +16,6 @@ import { resolveShippedCommand } from '../../drivers/provider/shipped.js';
 import type { Cluster } from '../config/cluster.js';
 import type { JournalEntry } from '../core/status.js';
 import { isSystemdService } from './startup/systemd-notify.js';
-import { CheckQueue } from '../../drivers/agent/check-queue.js';
-import { ServiceWatch } from '../../drivers/agent/service-watch.js';
 
 interface RunnersOptions extends Pick<KeeperOptions, 'runDir' | 'onError'> {
   watchdog: Cluster['watchdog'];

@@ -1,4 +1,5 @@
 /** Warns if auditd would log every renewal of the lease that is a transaction. It only reads the host's audit policy. */
+
 import { lstatSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { runTool } from '../../drivers/host-tool.js';

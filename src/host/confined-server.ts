@@ -2,6 +2,7 @@
  * Starts a Node.js server without privileges (drivers/keeper/confine.c). In the sandbox of batond.service no process may
  * switch users, so systemd is then asked to start the server.
  */
+
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';

@@ -1,4 +1,5 @@
 /** Finds out whether baton runs in a container, where the kernel belongs to a host that needs its own commands. */
+
 import { existsSync } from 'node:fs';
 import { readFileOrNull } from './host-files.js';
 

@@ -1,4 +1,5 @@
 /** Creates the directories that baton writes to. */
+
 import { mkdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 

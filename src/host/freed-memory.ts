@@ -1,4 +1,5 @@
 /** Keeps a long-running process from retaining memory that it no longer uses. */
+
 import { makeMallocReleaseFreedMemory, trimMallocArenas } from '../../drivers/linux/native/syscalls.js';
 
 const TRIM_INTERVAL_MS = 10_000;

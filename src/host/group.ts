@@ -2,10 +2,11 @@
  * Looks up the groups that may use the control socket in the host's name service: local files, or LDAP and similar
  * sources.
  */
+
 import { readFileSync } from 'node:fs';
+import { runTool } from '../../drivers/host-tool.js';
 import type { Cluster } from '../config/cluster.js';
 import type { Ms } from '../core/base/time.js';
-import { runTool } from '../../drivers/host-tool.js';
 import type { HostFinding } from './finding.js';
 
 /** The configuration keys that name a group. */

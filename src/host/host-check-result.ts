@@ -1,21 +1,22 @@
 /** The result of checking a configuration against this host (host-check.ts). */
-import type { ArbiterFinding } from './quorum/arbiter-readiness.js';
-import type { CommandFinding } from './programs/command-readiness.js';
-import type { ArbiterDiskFinding } from './quorum/disk-readiness.js';
-import type { SerialLineFinding } from './network/serial-readiness.js';
-import type { FenceAgentCheckResult } from './quorum/fence-readiness.js';
+
+import type { HostFinding } from './finding.js';
 import type { UnixGroupProblem } from './group.js';
 import type { DnsServerFinding } from './network/dns-server.js';
 import type { GateFinding } from './network/gate-readiness.js';
 import type { MacChangeSupportFinding } from './network/mac-readiness.js';
 import type { DnsNameFinding } from './network/name-readiness.js';
-import type { UdpPortConflictFinding } from './network/port-holder.js';
 import type { NetworkFileFinding } from './network/network-files.js';
 import type { NicFinding } from './network/nic-finding.js';
+import type { UdpPortConflictFinding } from './network/port-holder.js';
+import type { SerialLineFinding } from './network/serial-readiness.js';
 import type { PlatformFinding } from './platform.js';
 import type { PrivilegeFinding } from './privileges.js';
+import type { CommandFinding } from './programs/command-readiness.js';
 import type { ProgramFinding } from './programs/program-readiness.js';
-import type { HostFinding } from './finding.js';
+import type { ArbiterFinding } from './quorum/arbiter-readiness.js';
+import type { ArbiterDiskFinding } from './quorum/disk-readiness.js';
+import type { FenceAgentCheckResult } from './quorum/fence-readiness.js';
 
 /** The findings of a host check, grouped by topic. An empty list means that no problem was found. */
 export interface HostCheckResult {

@@ -1,4 +1,5 @@
 /** Reads files on the host. A file that is missing or unreadable for this user is treated as absent. */
+
 import { readdirSync } from 'node:fs';
 import { readRegularFileSync } from '../config/reading/bounded-file.js';
 

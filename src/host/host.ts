@@ -1,6 +1,7 @@
 /** Reads this host's NICs by running `ip`. That is slow, so it is used only for CLI commands and at daemon startup. */
-import { readFileOrNull } from './host-files.js';
+
 import { toolOutput } from '../../drivers/host-tool.js';
+import { readFileOrNull } from './host-files.js';
 
 export interface HostAddress {
   family: 4 | 6;

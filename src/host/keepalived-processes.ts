@@ -1,4 +1,5 @@
 /** Finds the keepalived processes on this host, and what they manage. */
+
 import { readlinkSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { listDirectoryOrEmpty, readFileOrNull } from './host-files.js';

@@ -1,4 +1,5 @@
 /** Remembers the node name of batond's last run, so that a renamed host still starts. A clone has other MAC addresses. */
+
 import { join } from 'node:path';
 import type { ClusterNode } from '../config/cluster.js';
 import { STORED_FORMAT } from '../config/reading/stored-format.js';

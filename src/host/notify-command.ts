@@ -1,4 +1,5 @@
 /** Runs a notification command in the same way as checks and fence agents: from a trusted path, and in a clean environment. */
+
 import { runConfiguredCommand } from '../../drivers/agent/run-once.js';
 import { lastOutputLineAsErrorSuffix } from '../core/reporting/journal.js';
 import { describeAgentOutcome } from '../render/wording/checks.js';

@@ -1,11 +1,12 @@
 /** Finds this host among the nodes in the configuration. */
+
 import { hostname } from 'node:os';
 import type { Cluster, ClusterNode } from '../config/cluster.js';
 import { unknownNameMessage } from '../config/problem.js';
-import { readFileOrNull } from './host-files.js';
-import { StartupError } from './startup-error.js';
 import { resolvePathOption } from './default-paths.js';
+import { readFileOrNull } from './host-files.js';
 import { readLastNodeName } from './last-name.js';
+import { StartupError } from './startup-error.js';
 
 /**
  * Returns this host's node: the one that is explicitly named, or else the one that matches the host name or its first

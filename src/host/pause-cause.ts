@@ -1,4 +1,5 @@
 /** Detects why batond could pause on this host for longer than the default `nodeTimeout`. */
+
 import { canUseRealTimeScheduling } from '../../drivers/linux/runtime/priority.js';
 import { readFileOrNull } from './host-files.js';
 

@@ -1,4 +1,5 @@
 /** Compares the versions of the kernel, nftables, systemd and glibc on this host with the oldest that baton supports. */
+
 import { release } from 'node:os';
 import { isSystemdRunning } from '../../drivers/agent/launcher.js';
 import { runTool } from '../../drivers/host-tool.js';

@@ -2,19 +2,20 @@
  * Checks which of the scripts, units, agents, users, mount points and addresses that packages need exist on this host. Each gets a
  * digest that can be compared across nodes.
  */
+
 import { createHash } from 'node:crypto';
 import { open, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
+import { whyProgramCannotRun } from '../../drivers/agent/expected-refusal.js';
 import { programPathOnThisHost } from '../../drivers/agent/program-path.js';
 import { runCommandInSandbox } from '../../drivers/agent/run-once.js';
-import { whyProgramCannotRun } from '../../drivers/agent/expected-refusal.js';
 import type { Cluster, Package, PackageProgram } from '../config/cluster.js';
+import { READ_WITHOUT_WAITING, readRegularFile } from '../config/reading/bounded-file.js';
 import type { Ms } from '../core/base/time.js';
 import type { PackagePrerequisites, Input } from '../core/input.js';
 import { packagesWithPrograms, programsInStartOrder } from '../core/placement/programs.js';
 import { checkUserCanRun } from './programs/command-readiness.js';
 import { routeSourcesOf } from './programs/route-sources.js';
-import { READ_WITHOUT_WAITING, readRegularFile } from '../config/reading/bounded-file.js';
 
 const CHECK_INTERVAL_MS: Ms = 30_000;
 const ANSWERS_WITHIN_MS: Ms = 10_000;

@@ -2,11 +2,12 @@
  * Checks what the kernel allows this process to do, because a container or a service with few capabilities can do less
  * than the host's root. An error prevents batond from starting. With a warning it runs, but less reliably.
  */
+
 import { accessSync, constants, readFileSync } from 'node:fs';
-import { canUseRealTimeScheduling } from '../../drivers/linux/runtime/priority.js';
-import { AF, openSocket, SOCK, type NativeSocket } from '../../drivers/linux/native/socket.js';
-import { setSocketBufferSize } from '../../drivers/linux/sockets/socket-buffer.js';
 import { readNicSysctls } from '../../drivers/linux/host-network/sysctl.js';
+import { AF, openSocket, SOCK, type NativeSocket } from '../../drivers/linux/native/socket.js';
+import { canUseRealTimeScheduling } from '../../drivers/linux/runtime/priority.js';
+import { setSocketBufferSize } from '../../drivers/linux/sockets/socket-buffer.js';
 import type { Cluster, ClusterNode } from '../config/cluster.js';
 import { TIMING_PROFILES } from '../config/timing.js';
 import { needsSysctls } from '../core/takeover/host/involvement.js';

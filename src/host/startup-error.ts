@@ -1,4 +1,5 @@
 /** The errors with which batond refuses to start. */
+
 import { whyFormatIsUnknown } from '../config/reading/stored-format.js';
 
 /**

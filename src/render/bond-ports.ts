@@ -1,4 +1,5 @@
 /** Lists the ports of the cluster's bonds and teams, from the nodes' own statuses or from their heartbeats. */
+
 import type { BondObservation } from '../core/io/bond-io.js';
 import type { BondPortStatus } from '../core/reporting/bond-status.js';
 import type { Attachment } from '../core/reporting/link-status.js';

@@ -1,4 +1,5 @@
 /** Determines how far a rotation of the cluster key has come. */
+
 import type { ClusterKeysStatus } from '../core/status.js';
 
 /**

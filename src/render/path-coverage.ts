@@ -1,4 +1,5 @@
 /** Says which paths a node has no figures for, so that no report presents them as clean. */
+
 import { hasUnprobedPairs } from '../core/health/quality/access.js';
 import type { LinkQualityStatus } from '../core/reporting/link-status.js';
 import type { NetStatus, NodeStatus } from '../core/status.js';

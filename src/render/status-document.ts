@@ -1,9 +1,7 @@
 /** Builds the stable JSON document of `baton status --json`, the client's `statusDocument` and `GET /status`. Fields may be added, but never renamed or removed. */
+
 import type { Avoidance } from '../core/base/avoidance.js';
-import { describeAlarm, type AlarmDescription } from './alarm/describe.js';
-import { serviceStates, type Availability, type ServiceState, type Severity } from './alarm/service-state.js';
 import type { DaemonStatus, DiskConfigStatus, WakeUpLatency } from '../core/reporting/daemon-status.js';
-import { keyRotationPhase, type KeyRotationPhase } from './key-rotation.js';
 import type {
   ConfigRevisionStatus,
   ClusterKeysStatus,
@@ -17,8 +15,11 @@ import type {
   HeartbeatPathStatus,
   Alarm,
 } from '../core/status.js';
-import { nodeStates } from './text/cluster-text.js';
+import { describeAlarm, type AlarmDescription } from './alarm/describe.js';
+import { serviceStates, type Availability, type ServiceState, type Severity } from './alarm/service-state.js';
 import { adviceLines, diagnose, type Problem } from './diagnosis/diagnose.js';
+import { keyRotationPhase, type KeyRotationPhase } from './key-rotation.js';
+import { nodeStates } from './text/cluster-text.js';
 
 export interface StatusDocument {
   cluster: string;

@@ -1,11 +1,12 @@
 /** Turns the events and measurements of one step of the demo into plain sentences. */
+
 import type { OwnershipInterval, ClientProbeReport } from '../../drivers/lab.js';
-import type { Ms } from '../core/base/time.js';
-import { pluralize } from '../render/text/words.js';
-import type { TimelineLine } from './report.js';
 import { parseFault } from '../../drivers/scenario/scenario.js';
+import type { Ms } from '../core/base/time.js';
 import type { ScenarioLayout } from '../render/charts/site-layout.js';
+import { pluralize } from '../render/text/words.js';
 import { joinWithAnd } from '../render/text/words.js';
+import type { TimelineLine } from './report.js';
 
 /** Everything that was recorded during one step of the demo, which lasts from one printed headline to the next. */
 export interface DemoStep {

@@ -2,15 +2,16 @@
  * Implements `baton demo`, which runs the scenario `demo` and reports it step by step. It uses the real kernel when run
  * as root, and the simulator otherwise.
  */
+
+import { describeScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
 import type { Ms } from '../core/base/time.js';
+import type { ScenarioLayout } from '../render/charts/site-layout.js';
 import type { DemoStep } from './demo-narration.js';
-import { runScenario } from './scenario-run.js';
 import { withoutStartupDowntime } from './expectations.js';
 import { openScenarioBackend, type ScenarioBackendName } from './labs.js';
 import { loadScenario } from './load.js';
 import type { ScenarioReport, TimelineLine } from './report.js';
-import type { ScenarioLayout } from '../render/charts/site-layout.js';
-import { describeScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
+import { runScenario } from './scenario-run.js';
 
 export interface DemoStartInfo {
   lab: ScenarioBackendName;

@@ -1,6 +1,7 @@
 /** Resolves the faults of a scenario that use the names of `baton what-if` and `baton audit` instead of those of its topology. */
-import { parseFault, splitFaultLine, type Fault, type Scenario } from '../../drivers/scenario/scenario.js';
+
 import { parsedCluster } from '../../drivers/scenario/parsed-cluster.js';
+import { parseFault, splitFaultLine, type Fault, type Scenario } from '../../drivers/scenario/scenario.js';
 import { resolveComponentNames } from './what-if/component-names.js';
 import { routingDaemonCheckFaults } from './what-if/routing.js';
 import type { InferredWiring } from './what-if/wiring.js';

@@ -1,4 +1,5 @@
 /** Finds the scenarios that ship with baton, and describes them without loading them. */
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,4 +1,5 @@
 /** Knows the interfaces of a scenario, and words the errors about names that it does not have. */
+
 import { allFloatingAddresses } from '../../drivers/scenario/floating.js';
 import { interfacesOf } from '../../drivers/scenario/implied-vlans.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';

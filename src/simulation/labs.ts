@@ -2,6 +2,7 @@
  * Opens a lab (the environment that runs scenarios: the simulator or the real kernel) by name, or explains why it
  * cannot run on this machine.
  */
+
 import type { ScenarioTestEnvironment } from '../../drivers/lab.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
 

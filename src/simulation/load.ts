@@ -1,9 +1,11 @@
 /** Reads scenario files. All errors in a file are reported together, with file, line and column. */
+
 import { existsSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import type { z } from 'zod';
-import { YamlDocumentError, parseYamlDocument, type ParsedYaml } from '../config/reading/yaml-reader.js';
-import { addLineAndColumnToFinding } from '../config/reading/position.js';
+import { withImpliedVlans } from '../../drivers/scenario/implied-vlans.js';
+import { ScenarioError } from '../../drivers/scenario/scenario-error.js';
+import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
 import {
   closestMatch,
   ClusterFileError,
@@ -14,7 +16,14 @@ import {
   type ConfigFinding,
   type ConfigKeyPath,
 } from '../config/problem.js';
+import { FileLimitError } from '../config/reading/bounded-file.js';
+import { addLineAndColumnToFinding } from '../config/reading/position.js';
 import { readTextFile } from '../config/reading/text-file.js';
+import { YamlDocumentError, parseYamlDocument, type ParsedYaml } from '../config/reading/yaml-reader.js';
+import { shellWord } from '../config/shell-quote.js';
+import { isRecord } from '../core/base/guards.js';
+import { withResolvedFaults } from './fault-names.js';
+import { findIncludedFile, listScenarios, PROSE_KEYS, scenarioDirectory } from './included-scenarios.js';
 import { findScenarioMistakes, findScenarioWarnings } from './mistakes.js';
 import {
   namedClusterScenarioSchema,
@@ -22,16 +31,8 @@ import {
   withNamedCluster,
   type NamedClusterScenario,
 } from './named-cluster.js';
-import { FaultError } from './what-if/fault-error.js';
-import { ScenarioError } from '../../drivers/scenario/scenario-error.js';
-import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
-import { FileLimitError } from '../config/reading/bounded-file.js';
-import { shellWord } from '../config/shell-quote.js';
 import { findStepFiles } from './step-files.js';
-import { withImpliedVlans } from '../../drivers/scenario/implied-vlans.js';
-import { withResolvedFaults } from './fault-names.js';
-import { findIncludedFile, listScenarios, PROSE_KEYS, scenarioDirectory } from './included-scenarios.js';
-import { isRecord } from '../core/base/guards.js';
+import { FaultError } from './what-if/fault-error.js';
 
 export { listScenarios };
 

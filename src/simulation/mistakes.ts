@@ -1,14 +1,15 @@
 /** Finds errors in a scenario that is syntactically valid but would pass without testing anything. */
-import { splitTrunkNameIntoSwitches } from '../../drivers/scenario/scenario-layout.js';
-import { unknownNameMessage } from '../config/problem.js';
-import { parseFault, type Fault, type Scenario } from '../../drivers/scenario/scenario.js';
-import { findUnknownExpectedNames, knownPackages } from './expected-names.js';
+
 import { interfacesOf } from '../../drivers/scenario/implied-vlans.js';
 import { parsedCluster } from '../../drivers/scenario/parsed-cluster.js';
 import { faultsOf } from '../../drivers/scenario/scenario-faults.js';
+import { splitTrunkNameIntoSwitches } from '../../drivers/scenario/scenario-layout.js';
+import { parseFault, type Fault, type Scenario } from '../../drivers/scenario/scenario.js';
 import { parseNodeCommand } from '../../drivers/scenario/step-command.js';
-import { describeUnknownName, whyUnknownInterface } from './known-names.js';
+import { unknownNameMessage } from '../config/problem.js';
 import { isRecord } from '../core/base/guards.js';
+import { findUnknownExpectedNames, knownPackages } from './expected-names.js';
+import { describeUnknownName, whyUnknownInterface } from './known-names.js';
 
 export interface ScenarioMistake {
   /** The path of keys to the error in the scenario file. */

@@ -1,15 +1,16 @@
 /** Completes a scenario whose `cluster` is the path of a configuration file, with the model that `baton what-if` uses. */
+
 import * as z from 'zod';
-import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
+import { withImpliedVlans } from '../../drivers/scenario/implied-vlans.js';
 import { ScenarioError } from '../../drivers/scenario/scenario-error.js';
+import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
 import type { Cluster } from '../config/cluster.js';
 import { ownAddresses } from '../config/draft.js';
 import { packagesWithPrograms } from '../core/placement/programs.js';
+import { withResolvedFaults } from './fault-names.js';
 import { buildSimulationModel, quorumAt, type SimulationModel } from './what-if/model.js';
 import { failingCheckFault } from './what-if/reproduce-state.js';
 import { whatIfInputFromConfig, type WhatIfSituation } from './what-if/situation.js';
-import { withImpliedVlans } from '../../drivers/scenario/implied-vlans.js';
-import { withResolvedFaults } from './fault-names.js';
 import { arbiterKind } from './what-if/user-faults.js';
 
 type Topology = Scenario['topology'];

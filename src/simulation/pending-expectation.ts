@@ -5,6 +5,7 @@
  * step, because a fault needs time to take effect. Those are judged again at the deadline, or at the next step if that comes first.
  * After the last fault of a scenario, a default deadline says nothing about the outcome, so they are also judged at its end.
  */
+
 import { withinMsOf, type Expectation } from '../../drivers/scenario/scenario.js';
 import type { Ms } from '../core/base/time.js';
 import { checkExpectation, type ExpectationContext, type ExpectationPeriod } from './expectations.js';

@@ -2,15 +2,16 @@
  * Defines the report of a scenario run: its timeline, the outages that clients saw, the owners of the addresses, and
  * the verdict.
  */
+
 import type { OwnershipInterval, ScenarioTestEnvironment, SplitBrainInterval } from '../../drivers/lab.js';
+import { packageAddresses } from '../../drivers/scenario/floating.js';
+import { describeScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
+import type { Scenario } from '../../drivers/scenario/scenario.js';
 import type { Ms } from '../core/base/time.js';
 import type { JournalEntry } from '../core/status.js';
-import { packageAddresses } from '../../drivers/scenario/floating.js';
-import type { Scenario } from '../../drivers/scenario/scenario.js';
 import type { ScenarioLayout } from '../render/charts/site-layout.js';
-import { describeScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
-import { runConditions, type RunConditions } from './run-conditions.js';
 import type { PackageDowntime } from './downtime/downtime.js';
+import { runConditions, type RunConditions } from './run-conditions.js';
 
 /** The name of the scenario that `baton what-if` simulates. */
 export const WHAT_IF_SCENARIO_NAME = 'what-if';

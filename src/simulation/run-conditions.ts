@@ -1,4 +1,6 @@
 /** Lists what the reader of a scenario's report must know about its run: what was assumed, replaced, or run on this host. */
+
+import { ownPortsOf } from '../../drivers/scenario/own-ports.js';
 import { allParsedClusters } from '../../drivers/scenario/parsed-cluster.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
 import { withStandIns } from '../../drivers/scenario/stand-ins.js';
@@ -6,7 +8,6 @@ import type { Cluster, CommandLine } from '../config/cluster.js';
 import { privilegedSettings } from '../config/privileged-settings.js';
 import { shellWord } from '../config/shell-quote.js';
 import type { ScenarioBackendName } from './labs.js';
-import { ownPortsOf } from '../../drivers/scenario/own-ports.js';
 
 /** An empty list is absent. */
 export interface RunConditions {

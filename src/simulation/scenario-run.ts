@@ -3,11 +3,26 @@
  * checks expectations within their deadlines, and at the end checks the conditions that must hold throughout
  * (`always`).
  */
+
 import { setImmediate } from 'node:timers/promises';
 import type { OwnershipInterval, ScenarioTestEnvironment, ClientProbeReport } from '../../drivers/lab.js';
+import { floatingAddresses, packageAddresses } from '../../drivers/scenario/floating.js';
+import { FaultStateError } from '../../drivers/scenario/scenario-error.js';
+import { faultsOf } from '../../drivers/scenario/scenario-faults.js';
+import { describeScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
+import {
+  parseFault,
+  withinMsOf,
+  type Fault,
+  type Scenario,
+  type ScenarioStep,
+} from '../../drivers/scenario/scenario.js';
+import { parseNodeCommand } from '../../drivers/scenario/step-command.js';
 import type { SimulatorLab } from '../../drivers/simulator/lab.js';
 import type { Ms } from '../core/base/time.js';
-import { floatingAddresses, packageAddresses } from '../../drivers/scenario/floating.js';
+import { measureDowntime, totalLength, type PackageDowntime } from './downtime/downtime.js';
+import { lengthOf, type Period } from './downtime/periods.js';
+import { describeDowntimePeriod, formatMilliseconds } from './downtime/wording.js';
 import {
   checkAlwaysConditions,
   checkInvariantsAfterRun,
@@ -16,9 +31,9 @@ import {
   withoutStartupDowntime,
   type ExpectationContext,
 } from './expectations.js';
-import { findConditionsAlreadyMet, judgeExpectation, type PendingExpectation } from './pending-expectation.js';
-import { describeSplitBrain } from './invariant/single-owner.js';
 import { SimulatedClusterFacts } from './invariant/scene.js';
+import { describeSplitBrain } from './invariant/single-owner.js';
+import { findConditionsAlreadyMet, judgeExpectation, type PendingExpectation } from './pending-expectation.js';
 import {
   currentPackageOwners,
   type ScenarioFailure,
@@ -27,22 +42,8 @@ import {
   type TimelineLine,
   type Violation,
 } from './report.js';
-import {
-  parseFault,
-  withinMsOf,
-  type Fault,
-  type Scenario,
-  type ScenarioStep,
-} from '../../drivers/scenario/scenario.js';
-import { describeScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
 import { runConditions } from './run-conditions.js';
 import { StartupPingLossTracker } from './startup-pings.js';
-import { FaultStateError } from '../../drivers/scenario/scenario-error.js';
-import { measureDowntime, totalLength, type PackageDowntime } from './downtime/downtime.js';
-import { lengthOf, type Period } from './downtime/periods.js';
-import { describeDowntimePeriod, formatMilliseconds } from './downtime/wording.js';
-import { parseNodeCommand } from '../../drivers/scenario/step-command.js';
-import { faultsOf } from '../../drivers/scenario/scenario-faults.js';
 
 export interface ScenarioRunOptions {
   /** The folder for the flight recordings of all daemons. If it is absent, no recordings are written. */

@@ -2,6 +2,7 @@
  * A client starts to ping a virtual IP before the cluster has formed. That wait is not listed as an outage, so the
  * pings that are lost in it must be left out of the totals too.
  */
+
 import type { ScenarioTestEnvironment, ClientProbeReport } from '../../drivers/lab.js';
 import { longestOutageMs, withoutStartupDowntime } from './expectations.js';
 

@@ -2,6 +2,7 @@
  * Finds the configuration files that the steps of a scenario name by their path. Such a file describes real servers, so the lab
  * may use it only through its stand-ins.
  */
+
 import type { Scenario } from '../../drivers/scenario/scenario.js';
 import { appliedFileIndex, namesOtherFile, parseNodeCommand } from '../../drivers/scenario/step-command.js';
 import type { ConfigFinding, ConfigKeyPath } from '../config/problem.js';

@@ -2,6 +2,7 @@
  * Runs tasks in parallel worker processes that exit with this process. Each worker gets its next task when it has
  * answered the previous one.
  */
+
 import { fork } from 'node:child_process';
 
 export interface WorkerPoolOptions<Task, Answer> {

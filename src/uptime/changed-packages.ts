@@ -5,9 +5,10 @@
  * A local change is logged as an event that names the package. A change on a peer arrives in that peer's heartbeat. Any
  * other change, such as a new cluster state or a failed interface, may affect all packages.
  */
-import { isEventUsedFor } from '../core/event-catalog.js';
+
 import type { Action } from '../core/action.js';
 import type { Ms } from '../core/base/time.js';
+import { isEventUsedFor } from '../core/event-catalog.js';
 import type { Input } from '../core/input.js';
 import type { Node } from '../core/node.js';
 

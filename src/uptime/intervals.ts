@@ -1,4 +1,5 @@
 /** Divides a package's history into intervals in which it was served, down, stopped on purpose, or in an unknown state. */
+
 import type { Ms } from '../core/base/time.js';
 import {
   phaseStartTime,

@@ -1,4 +1,5 @@
 /** Combines what several nodes recorded about a package into one history, by rules that give each node the same result. */
+
 import type { Ms } from '../core/base/time.js';
 import type { PackageAvailabilityInterval } from './intervals.js';
 

@@ -1,14 +1,15 @@
 /** Read-only queries for a package's current condition in a node's state. */
+
+import type { LocalPackageState } from '../core/environment.js';
+import { compareVersions, type Placement, type StateVersion } from '../core/membership/replication/cluster-state.js';
+import type { Node } from '../core/node.js';
 import { findPackageAlarmOnNode } from '../core/placement/reporting/package-alarm.js';
+import type { AvailabilityRecord } from '../core/reporting/availability.js';
+import type { Doubt } from '../core/reporting/status-details.js';
+import type { Alarm, ReachabilityStatus } from '../core/status.js';
 import { decodeArp, isGratuitousArp } from '../core/wire/arp.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_POLL } from '../core/wire/ethernet.js';
 import { decodeNdp } from '../core/wire/ndp.js';
-import { compareVersions, type Placement, type StateVersion } from '../core/membership/replication/cluster-state.js';
-import type { Node } from '../core/node.js';
-import type { Alarm, ReachabilityStatus } from '../core/status.js';
-import type { LocalPackageState } from '../core/environment.js';
-import type { AvailabilityRecord } from '../core/reporting/availability.js';
-import type { Doubt } from '../core/reporting/status-details.js';
 import type { PackageAvailabilityPhase } from './service.js';
 
 /** A node that serves a package, and the epoch, which numbers that assignment of the package to a node. */

@@ -1,4 +1,5 @@
 /** Renders the availability report as one HTML page for printing or sending. */
+
 import { markup, trustedMarkup, type MarkupContent, type Markup } from '../render/html/markup.js';
 import { renderPage, renderSection, renderTable } from '../render/html/page.js';
 import type { PaletteColorName } from '../render/html/palette.js';

@@ -1,4 +1,5 @@
 /** The result of `baton report`, as `--json` prints it. Times are ISO 8601 strings in UTC. */
+
 import type { Ms } from '../core/base/time.js';
 
 export interface AvailabilityReport {

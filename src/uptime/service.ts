@@ -2,6 +2,7 @@
  * Defines the event log's `service` entries, which record whether a package is served anywhere in the cluster, as far
  * as this node knows.
  */
+
 import type { Ms } from '../core/base/time.js';
 import type { JournalEntry } from '../core/status.js';
 

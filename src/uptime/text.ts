@@ -1,7 +1,8 @@
 /** Formats the availability report for a terminal. */
+
+import { escapeControlCharactersDeep } from '../config/reading/characters.js';
 import type { Colorizer } from '../render/text/colors.js';
 import { formatTable } from '../render/text/table.js';
-import { escapeControlCharactersDeep } from '../config/reading/characters.js';
 import type { AvailabilityReport } from './report.js';
 import { reportCaveats, detailTables, formatReportTime, summaryTable, type ReportTable } from './tables.js';
 

@@ -3,8 +3,9 @@
  * so a change of the wall clock does not alter an outage's length. The wall clock time of a run's last entry positions
  * that run.
  */
-import type { JournalLine } from '../core/reporting/daemon-status.js';
+
 import type { Ms } from '../core/base/time.js';
+import type { JournalLine } from '../core/reporting/daemon-status.js';
 import type { PeerBatchLine, UptimeLogEntry } from './uptime-file.js';
 
 /**

@@ -2,11 +2,12 @@
  * Defines which events the uptime log in the state directory contains, and reads that log. batond writes it
  * (logging/uptime-log.ts).
  */
+
 import { join } from 'node:path';
-import type { DaemonStatus, JournalLine } from '../core/reporting/daemon-status.js';
-import { isEventUsedFor } from '../core/event-catalog.js';
-import type { JournalEntry } from '../core/status.js';
 import { readRegularFile } from '../config/reading/bounded-file.js';
+import { isEventUsedFor } from '../core/event-catalog.js';
+import type { DaemonStatus, JournalLine } from '../core/reporting/daemon-status.js';
+import type { JournalEntry } from '../core/status.js';
 import { isEntryBatch, type PeerBatchEntry } from './exchange.js';
 
 export const UPTIME_FILE_NAME = 'uptime.jsonl';

@@ -1,4 +1,5 @@
 /** The result of a benchmark, which takes options and returns measurements and a table of them. */
+
 import { parseArgs, type ParseArgsConfig } from 'node:util';
 
 export interface BenchResult {

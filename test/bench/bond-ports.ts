@@ -1,4 +1,5 @@
 /** Measures the outage when the active port of a bond fails but keeps its carrier, under baton and under keepalived, in a guest. */
+
 import type { VmFixture } from '../vm/case.js';
 import { withVmFixture } from '../vm/fixture.js';
 import type { BondContender, BondOutages } from '../vm/guest/bond-outages.js';

@@ -2,6 +2,7 @@
  * Measures the CPU time that the socket on an LACP member adds to TCP segments. In each of two namespaces, a program talks to itself
  * through a bridge, in both directions. One of them has the socket on eth0, and they take short turns.
  */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { runIpBatch, setSysctls } from '../../drivers/namespaces/shell.js';

@@ -1,4 +1,5 @@
 /** Measures what heavy work on the active node of two costs the clients and the daemon, with baton and with keepalived. */
+
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync } from 'node:fs';

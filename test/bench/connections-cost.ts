@@ -1,4 +1,5 @@
 /** Measures the CPU and memory of two clusters at the same time, one with `resetConnections` off and one with it on. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { addressPackage, connectionsNetwork, Endpoint, VIRTUAL_IPS } from '../daemon/connections/site.js';

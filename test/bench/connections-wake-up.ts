@@ -1,4 +1,5 @@
 /** Cuts the power of the active node while readers and psql wait for it, and measures when each of them notices. */
+
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { appendFileSync, existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,6 +2,7 @@
  * Measures how soon blocked clients notice that the active node has lost power, with baton and with keepalived, and
  * what it costs to keep the list of connections current.
  */
+
 import { parseBenchOptions, parseChoiceOption, parseCountOption, type Bench } from './bench.js';
 import { measureListCosts, type ListCost } from './connections-cost.js';
 import { measureWakeUp, READERS, WATCHED_MS, whyWakeUpUnavailable, type WakeUp } from './connections-wake-up.js';

@@ -2,6 +2,7 @@
  * Usage: console-watchers.js URL TOKEN COUNT. Sends the requests of COUNT open web console pages until it is killed,
  * and fails if a request is not served.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TimelineRequest } from '../../src/companion/console/protocol.js';
 

@@ -2,6 +2,7 @@
  * Measures the CPU and memory cost of the web console for batond and its companion process: without `console`, with no
  * viewers, and with viewers. With `--minutes`, it shows instead where the memory settles in a cluster that is in use.
  */
+
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,5 @@
 /** Kills HAProxy on the active node of the README's cluster, and measures the outage with baton and with keepalived. */
+
 import { execFileSync, type ChildProcess } from 'node:child_process';
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';

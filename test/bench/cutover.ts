@@ -1,4 +1,5 @@
 /** Cuts a running HAProxy pair over from keepalived to baton and back, and counts the lost pings. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { bootKeepalivedPair, cutOver, underClients } from '../deb/cutover-rounds.js';
 import { LoadBalancerPair } from '../deb/load-balancers.js';

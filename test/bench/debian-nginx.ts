@@ -1,4 +1,5 @@
 /** Debian's nginx with its own unit and configuration, on the private systemd of a web site's node. */
+
 import { SITE_RESOURCE, type WebSiteFixture } from './web-site.js';
 
 /**

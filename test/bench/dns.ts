@@ -1,4 +1,5 @@
 /** Measures what the clients of the DNS recipe notice of a killed server and of a rolling reboot, with baton and with keepalived. */
+
 import { removeDirectory } from '../kit/directory.js';
 import { buildBatonPackage, DNS_SERVERS, DnsPair, whyDnsPairUnavailable, type DnsServer } from '../recipes/dns-pair.js';
 import { parseBenchOptions, parseChoiceOption, parseCountOption, UsageError, type Bench } from './bench.js';

@@ -3,6 +3,7 @@
  * clients that download from it without pause. When its standard input ends, it waits for the downloads in progress and
  * prints `DownloadCounts` for each address family as JSON.
  */
+
 import { once } from 'node:events';
 import { createServer, get, type IncomingMessage, type ServerResponse } from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -6,6 +6,7 @@
  * Every run builds a new cluster. That keeps the default flap limit out of the way, and it measures a daemon's first
  * interface failover, which is the one that users normally get.
  */
+
 import { spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { mountSmallStateDisk } from '../../drivers/namespaces/disk.js';

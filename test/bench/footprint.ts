@@ -3,6 +3,7 @@
  * cluster with one package, compared with keepalived at the same detection time. It also measures the CPU time of a
  * start and of a command.
  */
+
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

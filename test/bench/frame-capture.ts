@@ -1,4 +1,5 @@
 /** Captures the frames that an interface sends, and sorts them by kind. */
+
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { ETHERTYPE_ARP, ETHERTYPE_IPV6, ETHERTYPE_POLL, readEtherType } from '../../src/core/wire/ethernet.js';

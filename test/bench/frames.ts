@@ -1,4 +1,5 @@
 /** Counts the frames that the active node of two sends, by kind, beside those of keepalived. */
+
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';

@@ -1,4 +1,5 @@
 /** Measures how long a gate renewal takes, how late the gate closes after its lease expires, and its cost per packet. */
+
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';

@@ -2,6 +2,7 @@
  * Measures the CPU time that the gate adds to a TCP segment that a host both sends and receives. Namespaces without a
  * gate, with one, and with one that counts clients take short turns, so that other load affects them alike.
  */
+
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';

@@ -2,6 +2,7 @@
  * Usage: `gate-writer.js OPTIONS`. Renews the gate in its network namespace repeatedly and prints how long each write
  * took.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { encodePortKey } from '../../drivers/linux/clients/port-key.js';
 import { GateTableWriter } from '../../drivers/linux/gate/gatekeeper.js';

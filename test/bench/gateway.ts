@@ -1,4 +1,5 @@
 /** Measures the faults of the gateway recipe with baton, and with keepalived in its place. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { compileProber, monotonicMs, NetworkProbeProcess } from '../../drivers/namespaces/prober.js';
 import { activePairs } from '../keepalived/comparison.js';

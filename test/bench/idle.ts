@@ -1,4 +1,5 @@
 /** The length of the measurement of an idle daemon's CPU and memory use, in seconds. */
+
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,5 @@
 /** Compares real keepalived with the configuration that `baton import` makes from the same files, under the same faults. */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CASES } from '../keepalived/cases.js';

@@ -2,6 +2,7 @@
  * Runs Debian's keepalived on the nodes of a lab in a typical setup: VRRP version 3 on eth0, with all addresses in one
  * instance.
  */
+
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';

@@ -1,4 +1,5 @@
 /** Measures how long a watch of the Kubernetes API is blind after a fault, with baton's recipe and with keepalived. */
+
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HOSTS, type Host } from '../cli/setup/servers.js';

@@ -1,4 +1,5 @@
 /** Measures how long queries of a full link history take, and the longest that each keeps the thread from other work. */
+
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { DAY_MS, type LinkHistoryQuery } from '../../src/client/link-history.js';

@@ -1,4 +1,5 @@
 /** Runs link monitors of several sizes on a healthy network, and reports the cost of one host and any false alarm. */
+
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';

@@ -2,6 +2,7 @@
  * Benchmarks interface failover: the outage after carrier loss and after silent failures, and the cost of an idle
  * daemon.
  */
+
 import { parseArgs } from 'node:util';
 import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { parseChoiceOption, parseCountOption, UsageError, type Bench } from './bench.js';

@@ -1,4 +1,5 @@
 /** Compiles and runs `minimal.c`, a minimal interface failover that serves as a baseline. */
+
 import { spawn, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,4 +1,5 @@
 /** Compares what clients notice of planned moves and of a rolling reboot, with baton and with keepalived. */
+
 import { existsSync } from 'node:fs';
 import { hasSystemd } from '../daemon/systemd.js';
 import { PAIR_SERVICES, type PairServiceName } from '../deb/pair-services.js';

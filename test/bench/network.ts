@@ -1,4 +1,5 @@
 /** The address of alpha. This file defines the benchmark networks as scenarios without steps. */
+
 import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
 import type { TimingProfileName } from './figures.js';
 

@@ -1,4 +1,5 @@
 /** Runs the resources of an NFS sample under Pacemaker, with the same agents, parameters, order and node timeout. */
+
 import { parse } from 'yaml';
 import { waitUntil } from '../kit/wait.js';
 import { GUEST_PATIENCE } from '../vm/recipe/host.js';

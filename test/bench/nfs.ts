@@ -1,4 +1,5 @@
 /** Measures how long the clients of the NFS recipe pause, under baton and under Pacemaker. */
+
 import { withRecipeLab } from '../vm/recipe/lab.js';
 import { BATON, formatPauses, NFS_LAB, NfsSite } from '../vm/recipe/nfs-site.js';
 import { readDoc } from '../vm/recipe/page.js';

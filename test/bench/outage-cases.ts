@@ -1,4 +1,5 @@
 /** The rows of the `outages` benchmark: faults during which a single server would keep serving. alpha is the active node. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runningProgramPids } from '../../drivers/namespaces/programs.js';
 import {

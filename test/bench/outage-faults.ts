@@ -1,4 +1,5 @@
 /** The faults of the `outages` benchmark that the scenario language lacks on a real kernel. */
+
 import { chmodSync, copyFileSync, mkdirSync } from 'node:fs';
 import { namespacePids } from '../../drivers/namespaces/power.js';
 import { compileProber, NetworkProbeProcess } from '../../drivers/namespaces/prober.js';

@@ -1,4 +1,5 @@
 /** Serves one address from alpha with baton, with keepalived or statically, so that the same fault can strike each. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';

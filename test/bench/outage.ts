@@ -1,9 +1,10 @@
 /** Measures interface failovers in the kernel lab: how long a client that pings every millisecond gets no reply. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ScenarioTestEnvironment } from '../../drivers/lab.js';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';
-import { TIMING_PROFILES } from '../../src/config/timing.js';
 import type { Fault, Scenario } from '../../drivers/scenario/scenario.js';
+import { TIMING_PROFILES } from '../../src/config/timing.js';
 import { waitUntil, type WaitOptions } from '../kit/wait.js';
 import type { SwitchFigures, TimingProfileName } from './figures.js';
 import { runMinimalFailover } from './minimal.js';

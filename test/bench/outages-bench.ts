@@ -1,4 +1,5 @@
 /** Compares the outages of baton, keepalived and a static address under faults that need no failover. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { compileProber } from '../../drivers/namespaces/prober.js';
 import { parseBenchOptions, parseChoiceOption, parseCountOption, UsageError, type Bench } from './bench.js';

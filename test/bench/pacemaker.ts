@@ -1,4 +1,5 @@
 /** Runs Debian's Pacemaker and Corosync, with their own units, for the virtual IP and nginx of a web site. */
+
 import { existsSync } from 'node:fs';
 import { IsolatedSystemd } from '../daemon/systemd.js';
 import { PREPARE_DEBIAN_NGINX } from './debian-nginx.js';

@@ -1,4 +1,5 @@
 /** Measures how the cost of `apply`, of idling and of a failover grows with the number of packages, on default timing. */
+
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';

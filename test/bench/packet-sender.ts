@@ -2,6 +2,7 @@
  * Usage: `packet-sender.js ADDRESS PORT`. For each IPC message, which is a number, it exchanges that many TCP segments with
  * itself on a local address, and answers with the CPU time per segment in nanoseconds.
  */
+
 import { once } from 'node:events';
 import { readSync, writeSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';

@@ -1,4 +1,5 @@
 /** Moves a package back and forth in the kernel lab, and counts the pings that are lost or answered twice. */
+
 import { isIPv6 } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

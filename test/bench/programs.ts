@@ -2,6 +2,7 @@
  * Benchmarks programs and health checks: the phases of an outage with HAProxy and nginx, the cost of a check and of the
  * keeper, and the accuracy of a timeout.
  */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { processName } from '../daemon/systemd.js';
@@ -20,7 +21,6 @@ import { plainNetwork } from './network.js';
 import { startBenchLab, destroyLab } from './outage.js';
 import { findProgramPids } from './steadiness.js';
 import { formatSpread, formatBenchTable } from './table.js';
-import { missingProgramHint, SITE_RESOURCE, withWebSite, type OutagePhases, type WebSiteFixture } from './web-site.js';
 import {
   runHaproxyScenario,
   NGINX_RESOURCE_KINDS,
@@ -28,6 +28,7 @@ import {
   writeNginxConfig,
   runNginxScenario,
 } from './web-scenarios.js';
+import { missingProgramHint, SITE_RESOURCE, withWebSite, type OutagePhases, type WebSiteFixture } from './web-site.js';
 
 const OPTIONS = { runs: { type: 'string' }, only: { type: 'string' }, json: { type: 'boolean' } } as const;
 const PARTS = ['detect', 'lease', 'address', 'application', 'outage'] as const;

@@ -1,4 +1,5 @@
 /** Compares the node failover of three nodes with that of two nodes and each kind of arbiter. */
+
 import { parseBenchOptions, parseChoiceOption, parseCountOption, type Bench } from './bench.js';
 import { computeSpread } from './figures.js';
 import { floatingAddresses } from './network.js';

@@ -1,4 +1,5 @@
 /** Reboots two nodes one after the other while their service is under load, and counts what clients notice. */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';

@@ -2,6 +2,7 @@
  * Measures the outages on a routed network with the sample configurations for BIRD and FRR, and those of keepalived with
  * a notify script that switches a BIRD protocol on and off.
  */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { namespacePids, signalAll } from '../../drivers/namespaces/power.js';

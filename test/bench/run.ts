@@ -4,6 +4,7 @@
  * Runs a benchmark on this kernel and prints each measurement next to its budget. The exit code is 0 if all budgets are
  * met, 1 if one is missed or a run fails, and 2 for a usage error or if this machine cannot run the kernel lab.
  */
+
 import { availableParallelism, loadavg, release } from 'node:os';
 import { kernelLabUnavailableReason as refusalOfLab } from '../../drivers/namespaces/lab.js';
 import { activePairs } from '../keepalived/comparison.js';
@@ -14,33 +15,33 @@ import { busyHostBench } from './busy-host.js';
 import { connectionsBench } from './connections.js';
 import { webConsoleBench } from './console.js';
 import { crashBench } from './crash.js';
-import { gatewayBench } from './gateway.js';
-import { unitCrashBench } from './unit-crash.js';
+import { cutoverBench } from './cutover.js';
 import { dnsBench } from './dns.js';
 import { duelBench } from './duel/bench.js';
-import { cutoverBench } from './cutover.js';
 import { floatingSwitchBench } from './floating-switch.js';
 import { footprintBench } from './footprint.js';
 import { framesBench } from './frames.js';
-import { whatIfBench } from './what-if-bench.js';
 import { gateBench } from './gate-bench.js';
-import { interfaceFailoverBench } from './local-switch.js';
+import { gatewayBench } from './gateway.js';
 import { keepalivedImportBench } from './keepalived-import.js';
 import { kubernetesBench } from './kubernetes.js';
-import { activeLabs } from './outage.js';
-import { nfsBench } from './nfs.js';
-import { outagesBench } from './outages-bench.js';
-import { programsBench } from './programs.js';
-import { quorumsBench } from './quorums.js';
-import { takeoverBench } from './takeover-bench.js';
-import { throughputBench } from './throughput.js';
-import { storageBench } from './storage.js';
-import { packagesBench } from './packages.js';
-import { movesBench } from './moves.js';
-import { routedBench } from './routed.js';
 import { linkHistoryBench } from './link-history.js';
 import { linkMonitorBench } from './link-monitor.js';
 import { linkQualityBench } from './link-quality/bench.js';
+import { interfaceFailoverBench } from './local-switch.js';
+import { movesBench } from './moves.js';
+import { nfsBench } from './nfs.js';
+import { activeLabs } from './outage.js';
+import { outagesBench } from './outages-bench.js';
+import { packagesBench } from './packages.js';
+import { programsBench } from './programs.js';
+import { quorumsBench } from './quorums.js';
+import { routedBench } from './routed.js';
+import { storageBench } from './storage.js';
+import { takeoverBench } from './takeover-bench.js';
+import { throughputBench } from './throughput.js';
+import { unitCrashBench } from './unit-crash.js';
+import { whatIfBench } from './what-if-bench.js';
 
 const BENCHES: Record<string, Bench> = {
   'local-switch': interfaceFailoverBench,

@@ -5,6 +5,7 @@
  * data that a killed node had not flushed would still reach the disk. A power cut therefore copies the disk image, and
  * the next active node gets the copy.
  */
+
 import { execFile, execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,6 +2,7 @@
  * Measures how often an address moves although nothing failed, both when idle and when all cores are busy, and the cost
  * of idling.
  */
+
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,10 +1,11 @@
 /** Runs Debian's PostgreSQL on a shared disk while a client writes continuously. */
+
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { listDirectoryOrEmpty } from '../../src/host/host-files.js';
 import { parseFault } from '../../drivers/scenario/fault.js';
+import { listDirectoryOrEmpty } from '../../src/host/host-files.js';
 import { whySharedDiskUnavailable, type SharedDiskFixture } from './shared-disk.js';
 import { SITE_RESOURCE, type OutagePhases } from './web-site.js';
 

@@ -1,4 +1,5 @@
 /** Benchmarks a database on a shared disk: the phases of each outage, and whether any row is lost. */
+
 import { parseCountOption, parseBenchOptions, UsageError, type Bench } from './bench.js';
 import { withSharedDisk } from './shared-disk.js';
 import { DATABASE_FAULTS, runDatabaseScenario, whyPostgresqlUnavailable } from './storage-scenarios.js';

@@ -1,4 +1,5 @@
 /** Formats benchmark results as human-readable text. */
+
 import { computeSpread, type IdleFigures, type LocalSwitchFigures, type SwitchFigures } from './figures.js';
 
 /**

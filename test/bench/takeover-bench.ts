@@ -1,4 +1,5 @@
 /** Compares failovers by baton and by keepalived in a single run. */
+
 import { parseArgs } from 'node:util';
 import { parseChoiceOption, parseCountOption, UsageError, type Bench } from './bench.js';
 import { computeSpread } from './figures.js';

@@ -3,6 +3,7 @@
  * with keepalived on the same network and under the same faults. It measures how long a client gets no reply and how
  * long two nodes answer at once.
  */
+
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ScenarioTestEnvironment } from '../../drivers/lab.js';

@@ -2,6 +2,7 @@
  * Two nodes and a client on one bridge, with a virtual IP that baton or keepalived manages. The kernel lab is not used,
  * because its switch inspects every frame, which would hide a part of the difference between the programs.
  */
+
 import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';

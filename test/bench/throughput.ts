@@ -2,6 +2,7 @@
  * Measures how many requests a saturated service answers behind baton, with and without its counting of clients, and behind
  * keepalived. All sites run throughout, and take turns in runs of a fixed length, so that other load affects them alike.
  */
+
 import { spawnSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,5 @@
 /** Runs a real tie-breaker on a host of the kernel lab. */
+
 import { mkdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { batonExecutablePath } from '../../drivers/namespaces/daemon-process.js';

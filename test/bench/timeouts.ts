@@ -1,4 +1,5 @@
 /** Measures how long clients wait for a server that never answers. `latency.ts` calls these functions in a namespace. */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, type RequestListener } from 'node:http';

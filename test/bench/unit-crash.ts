@@ -1,4 +1,5 @@
 /** Kills the master process of Debian's nginx unit on the active node, and measures the outage with baton and with Pacemaker. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasSystemd } from '../daemon/systemd.js';
 import { waitUntil } from '../kit/wait.js';

@@ -1,4 +1,5 @@
 /** Imitates a busy LAN for `standbyNetwork`, on which hosts ask for addresses that do not belong to the cluster. */
+
 import { spawn } from 'node:child_process';
 
 /**

@@ -2,6 +2,7 @@
  * Failure scenarios for HAProxy and nginx behind a virtual IP. The benchmark times them, and tests check their
  * outcome.
  */
+
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';

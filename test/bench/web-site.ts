@@ -2,6 +2,7 @@
  * The virtual IP of a web site in the kernel lab. Real Debian programs serve the site, and a client requests its page
  * continuously.
  */
+
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,8 +13,8 @@ import { labDirectory } from '../../drivers/namespaces/names.js';
 import { namespacePids } from '../../drivers/namespaces/power.js';
 import { monotonicMs } from '../../drivers/namespaces/prober.js';
 import { Control } from '../../src/client/control.js';
-import type { JournalLine } from '../../src/core/reporting/daemon-status.js';
 import { packageRoot } from '../../src/config/version.js';
+import type { JournalLine } from '../../src/core/reporting/daemon-status.js';
 import { processName, IsolatedSystemd } from '../daemon/systemd.js';
 import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { waitUntil } from '../kit/wait.js';

@@ -2,15 +2,16 @@
  * Compares `baton what-if` with a real kernel: the same configuration file and faults are predicted in the simulator
  * and injected into real daemons.
  */
+
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';
-import type { TimedFault } from '../../src/simulation/what-if/user-faults.js';
+import { packageRoot } from '../../src/config/version.js';
 import { computeOutcome, type SimulationOutcome, type PackageOutcome } from '../../src/simulation/what-if/outcome.js';
 import { simulateFaults } from '../../src/simulation/what-if/simulation-run.js';
 import { whatIfInputFromConfig, type WhatIfSituation } from '../../src/simulation/what-if/situation.js';
-import { packageRoot } from '../../src/config/version.js';
+import type { TimedFault } from '../../src/simulation/what-if/user-faults.js';
 import { parseCountOption, UsageError, type Bench } from './bench.js';
 import { activeLabs, destroyLab } from './outage.js';
 import { formatSpread, formatBenchTable } from './table.js';

@@ -1,4 +1,5 @@
 /** Records the commit of small real repositories, and reads it as `baton --version` does. */
+
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,6 +2,7 @@
  * Installs the last commit as users would: globally from the tarball that `npm pack` builds in a fresh clone, and
  * directly from git into a folder.
  */
+
 import { execFile, spawn } from 'node:child_process';
 import { existsSync, readdirSync, writeFileSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';

@@ -4,6 +4,7 @@
  *
  *     eth0, eth1, eth3 ── veth pairs      eth2 ── port of br0      lo ── another link type
  */
+
 import { execFileSync, spawnSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';

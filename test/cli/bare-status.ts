@@ -1,4 +1,5 @@
 /** The status of a single node with nothing to report. Tests add the fields that they need. */
+
 import type { NodeStatus } from '../../src/core/status.js';
 
 export const emptyNodeStatus: NodeStatus = {

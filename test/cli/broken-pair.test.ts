@@ -1,13 +1,14 @@
 /** What an operator reads when a pair of nodes with an arbiter is broken in common ways. */
+
 import { expect, test } from 'vitest';
-import { describeAlarms } from '../../src/render/alarm/describe.js';
-import { arbiterText, packageDetailText } from '../../src/render/text/cluster-text.js';
-import { decisionText } from '../../src/render/text/events-text.js';
-import { noColors } from '../../src/render/text/colors.js';
 import { statusText } from '../../src/cli/output/status-text.js';
-import { resolveVirtualIpToPackageName } from '../../src/render/text/subject.js';
-import { eventSentence } from '../../src/render/events/sentence.js';
 import type { MembershipStatus, NodeStatus, PackageStatus } from '../../src/core/status.js';
+import { describeAlarms } from '../../src/render/alarm/describe.js';
+import { eventSentence } from '../../src/render/events/sentence.js';
+import { arbiterText, packageDetailText } from '../../src/render/text/cluster-text.js';
+import { noColors } from '../../src/render/text/colors.js';
+import { decisionText } from '../../src/render/text/events-text.js';
+import { resolveVirtualIpToPackageName } from '../../src/render/text/subject.js';
 import { emptyNodeStatus } from './bare-status.js';
 
 const web: PackageStatus = {

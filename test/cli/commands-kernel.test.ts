@@ -4,6 +4,7 @@
  *     alpha: eth0 ─┐ br0 (switch)
  *            eth1 ─┘  └─ client 10.77.0.254, the ping target
  */
+
 import { execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
@@ -11,8 +12,8 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { FaultImpactPrediction } from '../../src/simulation/what-if/prediction.js';
 import type { StatusDocument } from '../../src/render/status-document.js';
+import type { FaultImpactPrediction } from '../../src/simulation/what-if/prediction.js';
 import { asRoot } from '../drivers/linux/inside.js';
 import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { addNamespace, deleteNamespace } from '../kit/namespace.js';

@@ -1,4 +1,5 @@
 /** Tests when a command asks before it does harm, with a real terminal. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { pathToFileURL } from 'node:url';

@@ -1,4 +1,5 @@
 /** Sends the locks of `baton cutover` through a simulated cluster, and reads them on another node. */
+
 import { expect, test } from 'vitest';
 import { handBackLock, isHandBackLock, readyLock, readyPackages } from '../../src/cli/cutover/locks.js';
 import type { OperatorRequest } from '../../src/core/request.js';

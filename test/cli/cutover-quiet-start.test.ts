@@ -1,4 +1,5 @@
 /** Tests how baton reads keepalived's configuration, so that neither direction of a cutover runs a notify script. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

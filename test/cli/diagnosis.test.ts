@@ -1,12 +1,13 @@
 /** Tests the findings of `baton doctor` for given host evidence, with one table row per situation. */
+
 import { describe, expect, test } from 'vitest';
 import { diagnoseHost } from '../../src/cli/doctor/diagnose.js';
 import type { HostFacts } from '../../src/cli/doctor/host-facts.js';
+import { KeyError } from '../../src/config/key.js';
 import type { DaemonStatus } from '../../src/core/reporting/daemon-status.js';
 import type { Alarm, MembershipStatus } from '../../src/core/status.js';
 import { emptyNodeStatus } from './bare-status.js';
 import { doctorCluster, healthyEvidence, healthyNic } from './healthy-host.js';
-import { KeyError } from '../../src/config/key.js';
 
 const withoutStandby = {
   ...doctorCluster.nodes[0]!,

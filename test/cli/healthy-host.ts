@@ -1,4 +1,5 @@
 /** The configuration of a host on which `baton doctor` finds no problems. Tests add the problem that they need. */
+
 import type { HostFacts } from '../../src/cli/doctor/host-facts.js';
 import { parseCluster } from '../../src/config/parse.js';
 import type { HostNic } from '../../src/host/host.js';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { keyRotationText } from '../../src/cli/output/keys-text.js';
+import type { ClusterKeysStatus } from '../../src/core/status.js';
 import { keyRotationPhase, type KeyRotationPhase } from '../../src/render/key-rotation.js';
 import { colorizerFor } from '../../src/render/text/colors.js';
-import type { ClusterKeysStatus } from '../../src/core/status.js';
 
 const A = 'aaaa0000';
 const B = 'bbbb1111';

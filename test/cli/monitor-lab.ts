@@ -1,4 +1,5 @@
 /** Builds link monitors in the simulator, with the configuration that `baton init --monitor` and `baton join` write. */
+
 import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
 import type { DaemonStatus } from '../../src/core/reporting/daemon-status.js';
 import type { NodeStatus } from '../../src/core/status.js';

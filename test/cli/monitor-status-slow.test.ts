@@ -1,4 +1,5 @@
 /** Tests what the commands and the web console say about the links of a whole cluster, mostly one without packages. */
+
 import { expect, test } from 'vitest';
 import { statusText } from '../../src/cli/output/status-text.js';
 import { faultList } from '../../src/companion/console/view/connectivity.js';

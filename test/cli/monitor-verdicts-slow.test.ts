@@ -1,4 +1,5 @@
 /** Tests that a link monitor's verdicts and advice claim no more than it knows. */
+
 import { expect, test } from 'vitest';
 import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
 import { diagnoseHost } from '../../src/cli/doctor/diagnose.js';

@@ -1,4 +1,5 @@
 /** Runs `baton status --nagios` under Debian's NRPE, on the pair of the quick start. The tests continue from each other. */
+
 import { appendFileSync, chmodSync, existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

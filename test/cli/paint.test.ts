@@ -1,7 +1,7 @@
-import fc from 'fast-check';
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { escapeControlCharacters } from '../../src/config/reading/characters.js';
 import type { OperatorOverrides } from '../../src/core/membership/replication/cluster-state.js';

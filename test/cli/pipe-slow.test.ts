@@ -1,4 +1,5 @@
 /** Checks that a slow reader receives the complete output of a command that has already failed. */
+
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

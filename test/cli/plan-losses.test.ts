@@ -1,4 +1,5 @@
 /** Tests which changes of the configuration make `baton apply` ask first. */
+
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { describeLosses } from '../../src/cli/plan-losses.js';

@@ -1,4 +1,5 @@
 /** Plans on a node that was restarted with an edited file, and so runs a configuration that the other nodes do not have. */
+
 import { beforeAll, expect, test } from 'vitest';
 import { earlierRevisions } from '../../src/cli/history.js';
 import { changePlanText } from '../../src/cli/output/plan-text.js';
@@ -10,8 +11,8 @@ import {
   configTextId,
   type RevisionLogEntry,
 } from '../../src/core/configured/revision-record.js';
-import { RevisionStore } from '../../src/daemon/revisions/revision-store.js';
 import type { MembershipStatus, NodeStatus } from '../../src/core/status.js';
+import { RevisionStore } from '../../src/daemon/revisions/revision-store.js';
 import { noColors } from '../../src/render/text/colors.js';
 import { directoryForSuite } from '../kit/scoped-directory.js';
 import { emptyNodeStatus } from './bare-status.js';

@@ -2,8 +2,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { RemoteShell } from '../../src/cli/remote-shell.js';
-import { directoryForTest } from '../kit/scoped-directory.js';
 import { splitShellWords } from '../../src/config/shell-quote.js';
+import { directoryForTest } from '../kit/scoped-directory.js';
 
 /** Returns the error of a script on a host whose ssh is replaced by this shell line. */
 async function failureOf(host: string, line: string, script = 'true'): Promise<string> {

@@ -1,4 +1,5 @@
 /** Tests where HTML and JUnit reports are written, and the errors when they cannot be written. */
+
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -1,4 +1,5 @@
 /** Rolls back the pair of the quick start, whose previous revision has no second node. The tests continue from each other. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { asRoot } from '../drivers/linux/inside.js';
 import { Servers, VIP } from './setup/servers.js';

@@ -1,4 +1,5 @@
 /** Tests what `baton scenario list` and `baton scenario run` show. */
+
 import { expect, test } from 'vitest';
 import { FIRST_SCENARIOS, scenarioOverviewText, scenarioTitlesText } from '../../src/cli/output/scenario-list-text.js';
 import { TimelinePrinter } from '../../src/cli/output/scenario-timeline.js';

@@ -1,4 +1,5 @@
 /** Checks that commands stop waiting for a daemon that accepts connections but does not answer. */
+
 import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';

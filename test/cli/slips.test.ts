@@ -1,7 +1,8 @@
 /** Makes the slips of a new user. The commands run in this process, and reach no daemon. */
-import { Config, Parser, settings, type Command } from '@oclif/core';
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { Config, Parser, settings, type Command } from '@oclif/core';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { readSlipContext } from '../../src/cli/slips/context.js';
 import { describeUnknownCommand } from '../../src/cli/slips/unknown-command.js';

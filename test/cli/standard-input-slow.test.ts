@@ -1,4 +1,5 @@
 /** Tests that input which was not meant for baton neither becomes an argument nor runs a command. */
+
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { directoryForTest } from '../kit/scoped-directory.js';

@@ -1,4 +1,5 @@
 /** Tests the status of four nodes and eight packages on a terminal. */
+
 import { beforeAll, expect, test } from 'vitest';
 import { statusText } from '../../src/cli/output/status-text.js';
 import type { DaemonStatus } from '../../src/core/reporting/daemon-status.js';
@@ -6,8 +7,8 @@ import { ansiColors, noColors } from '../../src/render/text/colors.js';
 import { visibleWidth } from '../../src/render/text/table.js';
 import { wrapProse } from '../../src/render/text/wrap.js';
 import { consoleScenario, numberedPackageConfig } from '../companion/console/network.js';
-import { takeSteps } from '../render/diagnosis/outages.js';
 import { startLab } from '../kit/simulator.js';
+import { takeSteps } from '../render/diagnosis/outages.js';
 
 const NODES = ['alpha', 'beta', 'gamma', 'delta'];
 const PACKAGES = ['web', 'api', 'database', 'mail', 'dns', 'cache', 'queue', 'files'];

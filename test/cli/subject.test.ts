@@ -1,9 +1,10 @@
 /** Tests which subjects `baton why` accepts, and which event log entries it shows from the time before a restart. */
+
 import { expect, it } from 'vitest';
+import type { JournalLine } from '../../src/core/reporting/daemon-status.js';
 import { colorizerFor } from '../../src/render/text/colors.js';
 import { peerNicDetailText } from '../../src/render/text/links-text.js';
 import { eventsAboutSubject, findPeerNic } from '../../src/render/text/subject.js';
-import type { JournalLine } from '../../src/core/reporting/daemon-status.js';
 import { emptyNodeStatus } from './bare-status.js';
 
 const line = (more: Partial<JournalLine>): JournalLine => ({

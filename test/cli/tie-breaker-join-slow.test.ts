@@ -1,4 +1,5 @@
 /** Sets up a tie-breaker with the real commands, on loopback. A script replaces ssh and runs the node's commands here. */
+
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';

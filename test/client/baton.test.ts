@@ -1,10 +1,11 @@
 /** Tests the reconnecting client against a real control socket, with the test acting as the engine. */
+
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { Baton, NoDaemon, Refused, type DaemonStatus, type JournalLine } from '../../src/client/index.js';
+import type { OperatorRequest } from '../../src/core/request.js';
 import { ControlServer } from '../../src/daemon/control/control-server.js';
 import { DEFAULT_PATHS } from '../../src/host/default-paths.js';
-import type { OperatorRequest } from '../../src/core/request.js';
 import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { nodeStatusWithWeb } from './statuses.js';
 

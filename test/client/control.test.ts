@@ -3,10 +3,10 @@ import { connect } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { Control, NoDaemon, Refused, Unresponsive } from '../../src/client/control.js';
-import type { DaemonStatus, JournalLine, CompanionEvent } from '../../src/core/reporting/daemon-status.js';
 import { ROOT_TOKEN_FILE_NAME } from '../../src/client/protocol.js';
-import { ControlServer, type ControlHandler } from '../../src/daemon/control/control-server.js';
+import type { DaemonStatus, JournalLine, CompanionEvent } from '../../src/core/reporting/daemon-status.js';
 import type { OperatorRequest } from '../../src/core/request.js';
+import { ControlServer, type ControlHandler } from '../../src/daemon/control/control-server.js';
 import { emptyNodeStatus } from '../cli/bare-status.js';
 import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 

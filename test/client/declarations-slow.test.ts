@@ -1,4 +1,5 @@
 /** Tests what a user gets after installing the npm package and importing it. */
+
 import { execFileSync, spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,6 +2,7 @@
  * An integrator's program, which `packed-kernel.test.ts` copies into an empty project. It reads only codes and fields.
  * Its arguments are the run directories of alpha and beta, and it prints the outcome of each drain as JSON.
  */
+
 import { Baton, type StatusDocument } from '../../src/client/index.js';
 
 declare const process: { argv: string[] };

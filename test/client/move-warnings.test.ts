@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { MoveNotification } from '../../src/client/protocol.js';
-import { PackageMoveWarningDispatcher } from '../../src/daemon/control/move-warnings.js';
 import type { MoveListenerInput } from '../../src/core/input.js';
+import { PackageMoveWarningDispatcher } from '../../src/daemon/control/move-warnings.js';
 
 const WARNING = { is: 'warning', warning: 7, order: 'package-move', from: 'alpha', to: 'beta' } as const;
 const OVER = { is: 'over', warning: 7, done: true, to: 'beta' } as const;

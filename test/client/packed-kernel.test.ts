@@ -1,4 +1,5 @@
 /** Tests the packed npm package as an integrator uses it: its types, its client and its schemas, against a pair on the kernel. */
+
 import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,6 +2,7 @@
  * The root of this repository. This file creates a user's project with baton's client installed: its package.json and
  * compiled modules.
  */
+
 import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -1,4 +1,5 @@
 /** Tests that the reasons and commands of released daemons, which are text, become the data that the advice needs. */
+
 import { expect, test } from 'vitest';
 import { upgradeStatus } from '../../src/client/released-status.js';
 import type { Reason } from '../../src/core/reporting/reason.js';

@@ -5,6 +5,7 @@
  *
  * Proves: docs/samples/shop-application.mjs, docs/samples/shop-server.mjs
  */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,8 +16,8 @@ import { Baton, Refused, type JournalLine } from '../../src/client/index.js';
 import { plainNetwork } from '../bench/network.js';
 import { removeDirectory } from '../kit/directory.js';
 import { waitUntil } from '../kit/wait.js';
-import { createProjectWithClient, REPOSITORY_ROOT } from './project.js';
 import { repetitions } from '../repetitions.js';
+import { createProjectWithClient, REPOSITORY_ROOT } from './project.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 const ADDRESS = '10.77.0.100';

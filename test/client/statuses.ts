@@ -1,4 +1,5 @@
 /** Builds the part of a node's status from which the client detects moves. */
+
 import type { NodeStatus, PackageStatus, PeerStatus } from '../../src/core/status.js';
 import { emptyNodeStatus } from '../cli/bare-status.js';
 

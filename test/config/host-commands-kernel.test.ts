@@ -1,4 +1,5 @@
 /** Runs the commands of pasted routes in a network namespace. */
+
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
 import { kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';

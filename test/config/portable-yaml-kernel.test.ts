@@ -1,4 +1,5 @@
 /** What baton writes and what the manual shows must mean the same after Debian's PyYAML, which Ansible uses, has saved it. */
+
 import { execFileSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -2,6 +2,7 @@
  * The cluster files that earlier releases shipped must still load, and must keep their digest: nodes with different digests do not
  * form a cluster. test/daemon/upgrade-kernel.test.ts builds the releases and verifies `released-digests.json` against them.
  */
+
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parseCluster } from '../../src/config/parse.js';

@@ -1,14 +1,15 @@
 /** Tests which routes are refused before they are applied. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { parseRoute } from '../../src/config/values/route.js';
 import { readClusterFileToApply } from '../../src/cli/trusted-file.js';
-import { writeAcceptedConfig } from '../../src/daemon/revisions/accepted-config.js';
-import { checkRouteSyntax } from '../../src/host/programs/route-syntax.js';
 import { parseCluster } from '../../src/config/parse.js';
 import { checkRouteResources } from '../../src/config/rules/route-rules.js';
+import { parseRoute } from '../../src/config/values/route.js';
+import { writeAcceptedConfig } from '../../src/daemon/revisions/accepted-config.js';
 import { checkPackageRoutes } from '../../src/host/programs/route-readiness.js';
+import { checkRouteSyntax } from '../../src/host/programs/route-syntax.js';
 import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 
 const textWith = (route: string, before = '') => `

@@ -1,18 +1,18 @@
 import { expect, test } from 'vitest';
-import { parseYamlDocument, stringifyYaml } from '../../src/config/reading/yaml-reader.js';
-import { buildConfigJsonSchema } from '../../src/config/schema/json-schema.js';
+import { scanConfigForSecrets } from '../../src/cli/support/file-secrets.js';
 import { parseCluster } from '../../src/config/parse.js';
+import { parseYamlDocument, stringifyYaml } from '../../src/config/reading/yaml-reader.js';
+import { redactNotifySecretsInText, textWithoutSecrets } from '../../src/config/redaction/redacted-config.js';
+import { withoutSecrets } from '../../src/config/redaction/secrets.js';
+import { buildConfigJsonSchema } from '../../src/config/schema/json-schema.js';
 import {
   USER_CHOSEN_KEY_WILDCARD,
   CONFIG_FILE_SECRECY_RULES,
   type SecrecyRulesByField,
   type SecrecyRule,
 } from '../../src/config/secret-fields.js';
-import { withoutSecrets } from '../../src/config/redaction/secrets.js';
-import { redactNotifySecretsInText, textWithoutSecrets } from '../../src/config/redaction/redacted-config.js';
-import { scanConfigForSecrets } from '../../src/cli/support/file-secrets.js';
-import { TWO_NODE_CONFIG } from './two-nodes.js';
 import { redactSecrets, secretsInCommand } from '../../src/core/configured/secret.js';
+import { TWO_NODE_CONFIG } from './two-nodes.js';
 
 interface Schema {
   properties?: Record<string, Schema>;

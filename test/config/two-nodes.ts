@@ -2,6 +2,7 @@
  * The configuration of two nodes with an etcd arbiter. The functions below return the problems reported for variations
  * of it.
  */
+
 import { assertApplicable, parseClusterFile } from '../../src/config/parse.js';
 import { ClusterFileError, type LocatedConfigProblem } from '../../src/config/problem.js';
 

@@ -1,4 +1,5 @@
 /** Measures the work of the state machine as the number of reads from its state, because timing is unreliable. */
+
 import type { Action } from '../../src/core/action.js';
 import type { Ms } from '../../src/core/base/time.js';
 import type { Input } from '../../src/core/input.js';

@@ -2,6 +2,7 @@
  * Checks what the compiler must reject. The type checker fails on an `@ts-expect-error` whose line compiles, and the
  * function with those lines is never called.
  */
+
 import { expectTypeOf, test } from 'vitest';
 import type { CoordinatorState, MembershipContext } from '../../src/core/membership/state.js';
 import { clearAlarm, raiseAlarm } from '../../src/core/reporting/journal.js';

@@ -1,4 +1,5 @@
 /** Tests a simulated cluster whose packages are batched, and whose reports do not fit in one heartbeat. */
+
 import { beforeAll, expect, test } from 'vitest';
 import { parseFault } from '../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../drivers/simulator/lab.js';

@@ -3,17 +3,17 @@ import { describe, expect, it } from 'vitest';
 import { createCipher } from '../../drivers/cipher.js';
 import { createFrameHmac } from '../../drivers/frame-hmac.js';
 import { parseCluster } from '../../src/config/parse.js';
-import { KEY_ID, throwingCipher } from '../no-cipher.js';
 import type { Action } from '../../src/core/action.js';
+import type { Input, NicObservation } from '../../src/core/input.js';
+import { Node } from '../../src/core/node.js';
 import {
   channelKeyDerivationInfo,
   decodeHeartbeatBody,
   headerLength,
   decryptHeartbeat,
 } from '../../src/core/wire/heartbeat.js';
-import type { Input, NicObservation } from '../../src/core/input.js';
-import { Node } from '../../src/core/node.js';
 import { ENGLISH } from '../../src/render/wording/english.js';
+import { KEY_ID, throwingCipher } from '../no-cipher.js';
 
 const text = `
 cluster: shop

@@ -2,15 +2,16 @@
  * Checks that node state is plain data. At any moment, a node restored from a JSON copy of the state must react to each
  * input exactly as the original does. The check covers complete scenario runs of clusters with packages.
  */
+
 import { expect, test, vi } from 'vitest';
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
 import type { Action } from '../../src/core/action.js';
-import { runScenario } from '../../src/simulation/scenario-run.js';
-import { listScenarios, loadScenario } from '../../src/simulation/load.js';
 import type { Ms } from '../../src/core/base/time.js';
 import type { Input } from '../../src/core/input.js';
 import type * as NodeFile from '../../src/core/node.js';
 import type { NodeOptions, NodeState } from '../../src/core/node.js';
+import { listScenarios, loadScenario } from '../../src/simulation/load.js';
+import { runScenario } from '../../src/simulation/scenario-run.js';
 
 const watch = vi.hoisted(() => ({ twins: 0, steps: 0, faults: [] as string[] }));
 

@@ -4,6 +4,7 @@
  * In CI, test/core/takeover/address-label-slow.test.ts covers this feature.
  * @module-tag release
  */
+
 import { execFileSync } from 'node:child_process';
 import { expect, it, onTestFinished } from 'vitest';
 import { kernelLabUnavailableReason, NamespacesLab } from '../../drivers/namespaces/lab.js';

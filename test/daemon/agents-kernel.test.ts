@@ -1,4 +1,5 @@
 /** Tests how resources behave on a real host, and the checks that run before they are used. */
+
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,11 +7,11 @@ import { expect, test } from 'vitest';
 import { parseMetadata } from '../../drivers/agent/metadata.js';
 import { Watchdog } from '../../drivers/linux/watchdog/watchdog.js';
 import { parseCluster } from '../../src/config/parse.js';
+import { ocfEnvironment } from '../../src/core/placement/ocf.js';
+import { programsInStartOrder } from '../../src/core/placement/programs.js';
 import { prerequisiteDigest, packagePrerequisites, describePrerequisite } from '../../src/host/prerequisites.js';
 import { checkPackagePrograms } from '../../src/host/programs/program-readiness.js';
 import { checkBootMounts } from '../../src/host/programs/storage-readiness.js';
-import { ocfEnvironment } from '../../src/core/placement/ocf.js';
-import { programsInStartOrder } from '../../src/core/placement/programs.js';
 import { ocfAgentResource, storageConfigText } from '../config/storage-file.js';
 import { asRoot } from '../drivers/linux/inside.js';
 import { directoryForSuite } from '../kit/scoped-directory.js';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { DaemonAlarms } from '../../src/daemon/alarms.js';
 import type { JournalEntry } from '../../src/core/status.js';
+import { DaemonAlarms } from '../../src/daemon/alarms.js';
 
 it('daemon alarms are logged once when raised and cleared, and merge with state machine alarms in order of age', () => {
   const logged: JournalEntry[] = [];

@@ -2,6 +2,7 @@
  * Tests `baton arbiter clear` on what a former cluster left behind, using files as disks and a real etcd inside a
  * namespace.
  */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -9,9 +10,9 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { ArbiterDiskSet } from '../../drivers/arbiter/disk/disks.js';
 import { deriveDiskKey } from '../../drivers/arbiter/disk/layout.js';
 import { inspectDisk, initializeArbiterDisks, type ArbiterDiskSpec } from '../../drivers/arbiter/disk/preparation.js';
+import { isProgramInPath } from '../../drivers/program.js';
 import type { Cluster } from '../../src/config/cluster.js';
 import { clearArbiter, type ClearArbiterResult } from '../../src/daemon/arbiter-clearing.js';
-import { isProgramInPath } from '../../drivers/program.js';
 import { supportsDirectIo } from '../drivers/arbiter/direct-io.js';
 import { sampleArbiterRecord } from '../drivers/arbiter/sample-record.js';
 import { asRoot, Namespace } from '../drivers/linux/inside.js';

@@ -1,4 +1,5 @@
 /** Runs `baton daemon --shadow` with the file from `baton import` on two hosts where a real keepalived is serving. */
+
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, writeFileSync } from 'node:fs';

@@ -2,6 +2,7 @@
  * Checks that an exclusive package stays on its node while a real ext4 file system is still in use there after its
  * unmount.
  */
+
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { describe, expect, test, vi } from 'vitest';

@@ -9,6 +9,7 @@
  * In CI, test/daemon/foreign-state-kernel.test.ts covers this feature.
  * @module-tag release
  */
+
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, rmSync, writeFileSync } from 'node:fs';

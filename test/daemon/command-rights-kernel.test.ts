@@ -2,6 +2,7 @@
  * Tests the privileges of checks, notification commands and programs under the shipped unit, and the protection of the
  * keeper's unit.
  */
+
 import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';

@@ -1,4 +1,5 @@
 /** Runs batond as PID 1 of a PID namespace, as a container runtime does. */
+
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';

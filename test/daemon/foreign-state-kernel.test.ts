@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
 import { runUnchecked, runOrThrow } from '../../drivers/namespaces/shell.js';
-import { parseScenario } from '../../src/simulation/load.js';
 import type { Fault } from '../../drivers/scenario/scenario.js';
+import { parseScenario } from '../../src/simulation/load.js';
 
 const scenario = parseScenario(
   `

@@ -3,11 +3,12 @@
  * address: neither while it sleeps nor when it wakes in the middle of what it was about to do.
  * `BATON_REPEAT=50 npx vitest run test/daemon/frozen-holder-kernel` stops it 200 times.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
-import { parseScenario } from '../../src/simulation/load.js';
 import { nextRandom } from '../../src/core/base/random.js';
+import { parseScenario } from '../../src/simulation/load.js';
 import { printJournalOnFailure } from '../journal-on-failure.js';
 import { repetitions } from '../repetitions.js';
 import { SEED } from '../seed.js';

@@ -5,11 +5,12 @@
  * In CI, test/core/takeover/switch/with-floating-slow.test.ts covers this feature.
  * @module-tag release
  */
+
 import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
-import { parseScenario } from '../../src/simulation/load.js';
 import type { Fault } from '../../drivers/scenario/scenario.js';
+import { parseScenario } from '../../src/simulation/load.js';
 import { repetitions } from '../repetitions.js';
 
 const ROUNDS = repetitions(1);

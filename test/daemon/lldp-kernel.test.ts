@@ -4,6 +4,7 @@
  * In CI, test/drivers/linux/link-details/lldp-neighbors.test.ts covers this feature.
  * @module-tag release
  */
+
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { expect, it, onTestFinished } from 'vitest';

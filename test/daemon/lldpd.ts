@@ -1,4 +1,5 @@
 /** Runs Debian's lldpd in a namespace of the lab, until the end of the test. */
+
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chmodSync, writeFileSync } from 'node:fs';

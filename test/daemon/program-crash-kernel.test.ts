@@ -1,4 +1,5 @@
 /** Reloads, upgrades, restarts and kills Debian's nginx as a program, with batond in the sandbox of its shipped unit. */
+
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, test } from 'vitest';

@@ -2,6 +2,7 @@
  * Runs real daemons and the real hcloud against an imitation of the Hetzner Cloud API that is slow, fails, limits the
  * rate and applies claims late. Each test continues from the last.
  */
+
 import { existsSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { kernelLabUnavailableReason, NamespacesLab } from '../../drivers/namespaces/lab.js';

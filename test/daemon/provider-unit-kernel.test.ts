@@ -4,6 +4,7 @@
  * In CI, test/daemon/provider-kernel.test.ts covers this feature.
  * @module-tag release
  */
+
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test, vi } from 'vitest';

@@ -1,4 +1,5 @@
 /** Tests the reachability probes of real daemons against real firewalls and neighbor entries, with default settings. */
+
 import { execFileSync, spawn } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';

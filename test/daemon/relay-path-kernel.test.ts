@@ -1,4 +1,5 @@
 /** Tests the path of a relayed move between two real daemons. */
+
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { kernelLabUnavailableReason, NamespacesLab } from '../../drivers/namespaces/lab.js';

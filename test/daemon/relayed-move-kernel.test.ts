@@ -1,4 +1,5 @@
 /** Moves packages between two real daemons while a client uses their virtual IPs over IPv4 and IPv6. */
+
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';

@@ -2,6 +2,7 @@
  * Changes the configuration of a cluster on the kernel as an operator would: with commands, and by editing and
  * reloading.
  */
+
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

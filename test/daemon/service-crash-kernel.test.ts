@@ -1,4 +1,5 @@
 /** Reloads, restarts and kills real servers that run as another user, with batond in the sandbox of its shipped unit. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 import { kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';

@@ -5,6 +5,7 @@
  * In CI, test/daemon/busy-device-kernel.test.ts and test/core/takeover/exclusive-slow.test.ts cover this feature.
  * @module-tag release
  */
+
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** Tests the startup of a real daemon. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';

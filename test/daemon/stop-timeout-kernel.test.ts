@@ -1,4 +1,5 @@
 /** Stops batond in its shipped unit while a program reloads systemd, as the nfsserver agent does. */
+
 import { expect, test } from 'vitest';
 import { kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
 import { buildNginxCluster, PREPARE_DEBIAN_NGINX, runOnNode } from '../bench/debian-nginx.js';

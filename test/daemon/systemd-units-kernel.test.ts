@@ -2,6 +2,7 @@
  * Tests `systemd:` resources under a real systemd: first each command separately, then under batond with the shipped
  * unit file.
  */
+
 import { copyFileSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

@@ -1,4 +1,5 @@
 /** Runs a private systemd as PID 1 in separate namespaces, where it starts docs/batond.service. */
+
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, realpathSync } from 'node:fs';

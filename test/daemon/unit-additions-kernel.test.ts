@@ -1,4 +1,5 @@
 /** Runs batond in its shipped unit, beside the units and drop-ins that an administrator may add. */
+
 import { expect, test } from 'vitest';
 import { kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
 import { PREPARE_DEBIAN_NGINX, runOnNode } from '../bench/debian-nginx.js';

@@ -1,4 +1,5 @@
 /** Tests docs/batond.service under a private systemd that runs as PID 1 in separate namespaces. */
+
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';

@@ -1,4 +1,5 @@
 /** Tests batond in a user namespace, where root has privileges only inside the container. */
+
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';

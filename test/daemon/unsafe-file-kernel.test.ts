@@ -1,4 +1,5 @@
 /** Runs a real daemon on a configuration file that every user can write. */
+
 import { appendFileSync, chmodSync, readFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';

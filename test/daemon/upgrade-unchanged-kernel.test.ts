@@ -4,15 +4,16 @@
  * In CI, test/daemon/upgrade-kernel.test.ts covers this feature.
  * @module-tag release
  */
+
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
+import type { NodeStatus } from '../../src/core/status.js';
 import { catalogEntry } from '../../src/render/alarm/catalog.js';
 import { describeAlarms } from '../../src/render/alarm/describe.js';
 import { serviceStates } from '../../src/render/alarm/service-state.js';
-import type { NodeStatus } from '../../src/core/status.js';
 import { plainNetwork } from '../bench/network.js';
 import { waitUntil } from '../kit/wait.js';
 import { buildRelease, whyReleasesUnavailable, type Release } from '../release.js';

@@ -1,4 +1,5 @@
 /** Tests on the kernel that a gateway's routes wait for its uplink, instead of stopping the gateway. */
+
 import { execFileSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';

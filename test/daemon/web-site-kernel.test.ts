@@ -5,12 +5,12 @@
  * In CI, test/daemon/program-crash-kernel.test.ts and test/daemon/real-clients/table-kernel.test.ts cover this feature.
  * @module-tag release
  */
+
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
-import { missingProgramHint, SITE_RESOURCE, withWebSite } from '../bench/web-site.js';
 import {
   runHaproxyScenario,
   NGINX_RESOURCE_KINDS,
@@ -18,9 +18,10 @@ import {
   writeNginxConfig,
   runNginxScenario,
 } from '../bench/web-scenarios.js';
+import { missingProgramHint, SITE_RESOURCE, withWebSite } from '../bench/web-site.js';
 import { waitUntil } from '../kit/wait.js';
-import { hasSystemd } from './systemd.js';
 import { repetitions } from '../repetitions.js';
+import { hasSystemd } from './systemd.js';
 
 const RESTARTS = repetitions(1);
 const noHaproxy = kernelLabUnavailableReason() ?? missingProgramHint('haproxy', 'haproxy');

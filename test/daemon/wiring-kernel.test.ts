@@ -1,4 +1,5 @@
 /** Runs real daemons with a package and an arbiter, to exercise every thread and socket that cluster membership needs. */
+
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,10 +1,11 @@
 /** An Ansible controller on the test site's LAN. It runs a copy of the sample playbook over SSH, as a user with sudo. */
+
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { appendFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { packageRoot } from '../../src/config/version.js';
 import { runTool } from '../../packaging/tools.js';
+import { packageRoot } from '../../src/config/version.js';
 import type { DebianMachine } from './machine.js';
 import type { DebianTestSite } from './site.js';
 

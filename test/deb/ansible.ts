@@ -1,4 +1,5 @@
 /** Tests the Ansible role with the sample playbook, starting from empty servers. Each step depends on the previous ones. */
+
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -4,6 +4,7 @@
  * In CI, test/cli/setup/gateway-kernel.test.ts covers this feature.
  * @module-tag release
  */
+
 import { existsSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { hasSystemd } from '../daemon/systemd.js';

@@ -1,4 +1,5 @@
 /** Cuts a keepalived pair over to baton and back, under one ping per millisecond and with open HTTP connections. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';

@@ -4,6 +4,7 @@
  * In CI, test/daemon/relayed-move-kernel.test.ts covers this feature.
  * @module-tag release
  */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';

@@ -1,4 +1,5 @@
 /** Lets a person type into the guide's machines, through a script that talks to this process. */
+
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';

@@ -1,4 +1,5 @@
 /** The machines that the guide assumes, and the actions that its reader does by hand. */
+
 import { rmSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { TutorialReader } from '../docs/tutorial-reader.js';

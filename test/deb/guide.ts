@@ -2,6 +2,7 @@
  * Follows the pages of the guide word for word, in the order of the manual's index, while a client sends requests to the
  * virtual IP. With BATON_DEB_BY_HAND=SCRIPT, it only prepares the machines, and writes a script that types into them.
  */
+
 import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { closeSync, openSync, readFileSync } from 'node:fs';

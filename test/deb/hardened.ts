@@ -1,4 +1,5 @@
 /** Sets up a cluster on two hardened servers. Every remedy is taken from the message in which baton gives it. */
+
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { waitUntil } from '../kit/wait.js';

@@ -1,4 +1,5 @@
 /** Tests the life cycle of the Debian package on two servers. Each step depends on the previous ones. */
+
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { waitUntil } from '../kit/wait.js';

@@ -2,6 +2,7 @@
  * Two load balancers that boot this host's Debian from an overlay. They run Debian's own units for ifupdown and for one
  * service, and either baton's shipped units or Debian's keepalived.
  */
+
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, rmdirSync, writeFileSync } from 'node:fs';

@@ -2,6 +2,7 @@
  * The options of a Debian server made of namespaces. Its own systemd boots it from an overlay on a root file system
  * that several servers share.
  */
+
 import { execFile, spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync } from 'node:fs';

@@ -4,6 +4,7 @@
  *   net1:  alpha, beta ── lan (router) ══ trunk ══ right ── gamma, delta       eth0, and the spare eth2
  *   net2:  all on the switch back                                              eth1
  */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { packageRoot } from '../../src/config/version.js';

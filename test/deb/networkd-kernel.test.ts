@@ -5,6 +5,7 @@
  * In CI, test/core/takeover/switch/advertised.test.ts covers this feature.
  * @module-tag release
  */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

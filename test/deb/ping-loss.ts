@@ -1,4 +1,5 @@
 /** Counts lost pings with the native prober. ping(8) cannot keep an interval of one millisecond. */
+
 import { compileProber, NetworkProbeProcess } from '../../drivers/namespaces/prober.js';
 import { waitUntil } from '../kit/wait.js';
 

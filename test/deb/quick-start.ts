@@ -1,4 +1,5 @@
 /** Follows the quick start in README.md on two fresh servers, with the shipped units and Debian's own HAProxy unit. */
+
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';

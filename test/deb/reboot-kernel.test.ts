@@ -4,6 +4,7 @@
  * In CI, test/daemon/startup/shutdown-order.test.ts covers this feature.
  * @module-tag release
  */
+
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';

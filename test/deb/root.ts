@@ -1,4 +1,5 @@
 /** Builds the two slow inputs of a test on Debian servers: the root file system and baton's Debian package. */
+
 import { createHash } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { homedir } from 'node:os';

@@ -2,6 +2,7 @@
  * Tests the scriptlets of the RPM package on two Debian servers, with Debian's build of rpm. Dependencies are not
  * checked, because rpm does not know Debian's packages.
  */
+
 import assert from 'node:assert/strict';
 import { waitUntil } from '../kit/wait.js';
 import { ADDRESS, DEB_VERSIONS, formCluster, homeOfDaemon, serves, show, waitUntilHealthy } from './life-cycle.js';

@@ -1,4 +1,5 @@
 /** `npm run test:deb -- [PART...]`: builds the Debian package, checks it with lintian, and tests it on two servers. */
+
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { PackagingError } from '../../packaging/packaging-error.js';

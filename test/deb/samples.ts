@@ -4,6 +4,7 @@
  *
  * Proves: docs/samples/checks.yaml, docs/samples/keepalived.yaml, docs/samples/agent
  */
+
 import assert from 'node:assert/strict';
 import { waitUntil } from '../kit/wait.js';
 import { debPathPattern, DEB_VERSIONS, type DebTestStep } from './life-cycle.js';

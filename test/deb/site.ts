@@ -2,6 +2,7 @@
  * Two Debian servers before baton is installed. Each has two NICs on one switch, an address and a gateway, and beta can
  * reach alpha by ssh.
  */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';

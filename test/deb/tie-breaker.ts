@@ -1,4 +1,5 @@
 /** Gives a running pair a tie-breaker on a third server in another subnet, with `baton join` and the shipped unit. */
+
 import assert from 'node:assert/strict';
 import { waitUntil } from '../kit/wait.js';
 import { DEB_VERSIONS, debPathPattern, homeOfDaemon, show, waitUntilHealthy, type DebTestStep } from './life-cycle.js';

@@ -1,4 +1,5 @@
 /** Every `baton ...` command line in the manual names a real command and real flags. */
+
 import { expect, test } from 'vitest';
 import { exampleLines, type CommandManifestEntry } from '../../packaging/man-pages.js';
 import {

@@ -1,4 +1,5 @@
 /** Every link in a Markdown page, and every page that the source names, leads to an existing file and heading. */
+
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';

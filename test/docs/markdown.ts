@@ -1,4 +1,5 @@
 /** Reads the repository's Markdown pages and splits each one into prose, code blocks, links and anchors. */
+
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** The name `baton` in the npm registry belongs to another project, so no page may tell users to fetch it. */
+
 import { expect, test } from 'vitest';
 import { readRepositoryFile, repositoryFiles } from './markdown.js';
 

@@ -3,6 +3,7 @@
  * file states that. The test that runs a file names it in a comment line that begins with `Proves:`. A file without such a
  * test has `Not tested:` in its first lines, followed by what was not tested.
  */
+
 import { expect, test } from 'vitest';
 import { readRepositoryFile, repositoryFiles } from './markdown.js';
 

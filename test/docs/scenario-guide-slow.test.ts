@@ -1,4 +1,5 @@
 /** Follows the guide's page about scenarios, and runs the README's example, in the simulator. */
+
 import { spawnSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

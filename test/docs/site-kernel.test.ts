@@ -1,4 +1,5 @@
 /** Builds the manual's site with Debian's MkDocs, and opens it from the disk in a browser that has no network. */
+
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

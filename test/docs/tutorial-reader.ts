@@ -1,4 +1,5 @@
 /** Types a page's commands and edits into the servers, and compares the output with the page. BATON_DEB_VERBOSE=1 prints all output. */
+
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import type { CommandOutcome, DebianMachine } from '../deb/machine.js';

@@ -1,4 +1,5 @@
 /** The tutorial test must notice a block that it cannot run, and output that differs from the page. */
+
 import { expect, test } from 'vitest';
 import { applyDiff, missingSampleLines, parseTutorial } from './tutorial-steps.js';
 

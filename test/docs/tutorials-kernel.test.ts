@@ -6,6 +6,7 @@
  * In CI, test/docs/tutorial-steps.test.ts and test/cli/setup/gateway-kernel.test.ts cover this feature.
  * @module-tag release
  */
+
 import { execFileSync } from 'node:child_process';
 import { existsSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -5,10 +5,11 @@
  *   yaml scenario   a whole scenario file
  *   yaml other      anything else, such as a Prometheus configuration; only its syntax is checked
  */
+
 import { expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
-import { parseClusterFile } from '../../src/config/parse.js';
 import { scenarioSchema } from '../../drivers/scenario/scenario.js';
+import { parseClusterFile } from '../../src/config/parse.js';
 import { manualPages, type CodeBlock } from './markdown.js';
 
 const BASE = `

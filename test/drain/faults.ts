@@ -1,4 +1,5 @@
 /** Judges a measured move: a drain must do no harm, keep the flows that it can, and report what the clients saw. */
+
 import type { Cell, Measurement } from './measure.js';
 import { SET_UPS, type HostSetUp, type SetUpName } from './set-ups.js';
 import type { Outcome } from './traffic.js';

@@ -4,6 +4,7 @@
  * In CI, test/daemon/relayed-move-kernel.test.ts covers this feature.
  * @module-tag release
  */
+
 import { describe, expect, it } from 'vitest';
 import { kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
 import { findFaults } from './faults.js';

@@ -2,6 +2,7 @@
  * Moves a package with `drain` and one without it from alpha to beta, while all kinds of client use both, and returns
  * what the clients saw and what the daemons reported.
  */
+
 import { setPriority } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { NamespacesLab } from '../../drivers/namespaces/lab.js';

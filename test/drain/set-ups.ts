@@ -5,6 +5,7 @@
  *     outside ── switch ──┬── alpha ── alphaguest        10.77.0.0/24 is the shared network,
  *                         └── beta ─── betaguest         and 10.78.N.0/24 lies behind node N.
  */
+
 import { loadNftRules, runIpBatch, setSysctls } from '../../drivers/namespaces/shell.js';
 import { SWITCH_BRIDGE_NAME, type NamespaceResolver } from '../../drivers/namespaces/topology.js';
 import { addNamespace } from '../kit/namespace.js';

@@ -2,6 +2,7 @@
  * A program that runs in a network namespace as a server, as a set of clients, or as both. Each IPC message names one of
  * the `requests` with its arguments, and is answered with the result.
  */
+
 import { createSocket, type Socket as UdpSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, createServer, isIPv4, type Socket } from 'node:net';

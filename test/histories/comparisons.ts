@@ -1,4 +1,5 @@
 /** Lists the families of histories, and compares two contenders on one seed of a family. */
+
 import { writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
 import { totalLength } from '../../src/simulation/downtime/downtime.js';

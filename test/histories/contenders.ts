@@ -1,4 +1,5 @@
 /** Builds the versions of the state machine that can play a history. All of them run in today's simulator. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';

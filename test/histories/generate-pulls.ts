@@ -2,6 +2,7 @@
  * Generates a history in which cables are pulled briefly at a site whose program starts slowly. A needless restart then
  * costs far more than the pull itself.
  */
+
 import { Random } from '../../drivers/simulator/random.js';
 import type { Ms } from '../../src/core/base/time.js';
 import { chance, pick, pickWeighted } from '../../src/simulation/explorer/sampling.js';

@@ -2,6 +2,7 @@
  * Generates the history of a seed. A harmful rule usually needs several rare things at once, so each optional setting is
  * about as likely as its absence, and each history takes all its faults from two or three kinds (swarm testing).
  */
+
 import { Random } from '../../drivers/simulator/random.js';
 import type { Ms } from '../../src/core/base/time.js';
 import { generatePrograms } from '../../src/simulation/explorer/programs.js';

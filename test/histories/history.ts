@@ -1,4 +1,5 @@
 /** Defines a history, which is a site and the faults that happen there, and writes it as a scenario. */
+
 import type { Ms } from '../../src/core/base/time.js';
 import { scenarioKeysOf, type Site } from '../matrix/sites.js';
 

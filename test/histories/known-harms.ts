@@ -2,6 +2,7 @@
  * Lists the histories that are worse than staying put, but no worse than with the last release. An entry excuses one kind of
  * harm in one history, whereas a trade-off that covered it would also hide harmful rules in all others.
  */
+
 import type { ContenderName } from './contenders.js';
 import type { HarmKind } from './judge.js';
 

@@ -1,4 +1,5 @@
 /** Lists rules that look like improvements, but do lasting harm in a mirror case. The judge must find each of them. */
+
 import type { Mutant } from '../mutants/mutant.js';
 
 export const PLANTED_RULES = {

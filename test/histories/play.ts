@@ -1,4 +1,5 @@
 /** Plays a history in the simulator, and reports what the clients and the switch saw. */
+
 import type { OwnershipInterval } from '../../drivers/lab.js';
 import { floatingAddresses, packageAddresses } from '../../drivers/scenario/floating.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';

@@ -3,6 +3,7 @@
  * candidate serves its clients worse. It exits with code 1 if there is one that is not a known harm, and with code 2 for a
  * usage error.
  */
+
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';

@@ -1,4 +1,5 @@
 /** Removes the faults and the settings that a history does not need in order to be worse. */
+
 import type { Site } from '../matrix/sites.js';
 import type { GroupHistory } from './groups/history.js';
 import type { History } from './history.js';

@@ -2,6 +2,7 @@
  * Lists the ways in which the candidate may serve its clients worse than the reference on purpose. Each is recognized from
  * the injected faults and from the nodes that the switch saw answering, and never from a daemon's own state.
  */
+
 import { PORT_ATTEMPT_EVERY_MS } from '../../drivers/lab.js';
 import { packageVersion } from '../../src/config/version.js';
 import type { Ms } from '../../src/core/base/time.js';

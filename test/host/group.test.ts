@@ -1,8 +1,8 @@
 import { chmodSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { retryGroupLookupUntilFound, lookUpGroupId, checkSocketGroup } from '../../src/host/group.js';
 import type { Cluster } from '../../src/config/cluster.js';
+import { retryGroupLookupUntilFound, lookUpGroupId, checkSocketGroup } from '../../src/host/group.js';
 import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 
 /** A fake `getent` takes the place of a directory server behind the host's name service. */

@@ -1,4 +1,5 @@
 /** Checks a configuration against real noexec and hidepid mounts. test/deb/hardened.ts tests them with the shipped unit. */
+
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

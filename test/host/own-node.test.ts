@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
 import { parseCluster } from '../../src/config/parse.js';
+import { recordNodeName } from '../../src/host/last-name.js';
 import { findOwnNode } from '../../src/host/own-node.js';
 import { storageConfigText } from '../config/storage-file.js';
-import { recordNodeName } from '../../src/host/last-name.js';
 
 const host = vi.hoisted(() => ({ name: '', files: new Map([['/etc/hostname', 'beta\n']]) }));
 vi.mock('node:os', async (original) => ({ ...(await original<object>()), hostname: () => host.name }));

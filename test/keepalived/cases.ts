@@ -1,4 +1,5 @@
 /** Defines the keepalived configurations that are compared with their import, and the faults that each goes through. */
+
 import type { Action, NodeName } from './pair.js';
 
 export interface Step {

@@ -1,4 +1,5 @@
 /** Takes keepalived and the imported baton through the steps of a case side by side, and compares them after each. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { parseCluster } from '../../src/config/parse.js';

@@ -2,6 +2,7 @@
  * Runs a pair of nodes in network namespaces, either with keepalived or with the configuration that `baton import` makes
  * from the same files. Both kinds of pair take the same faults and are observed in the same way.
  */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { copyFile, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** Finds the compiled file of a source, for tests that run it in a process of its own. */
+
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../../src/config/version.js';

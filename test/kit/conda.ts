@@ -1,4 +1,5 @@
 /** Installs programs from conda-forge into the tests' cache. */
+
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';

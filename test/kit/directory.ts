@@ -1,4 +1,5 @@
 /** Creates and removes temporary directories, in tests and in plain Node programs. */
+
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** Creates and deletes network namespaces, in tests and in plain Node programs. */
+
 import { execFileSync } from 'node:child_process';
 import { existsSync, readdirSync } from 'node:fs';
 

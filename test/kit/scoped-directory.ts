@@ -1,4 +1,5 @@
 /** Creates temporary directories that vitest removes. A plain Node program uses `directory.ts` instead. */
+
 import { afterAll, onTestFinished } from 'vitest';
 import { createTempDirectory, removeDirectory } from './directory.js';
 

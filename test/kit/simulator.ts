@@ -4,6 +4,7 @@
  *
  * A test may end in the middle of a failover, so the checks of a final steady state (`Invariant.ended`) do not run.
  */
+
 import { onTestFinished, TestRunner } from 'vitest';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
 import { SimulatorLab, type SimulatorOptions } from '../../drivers/simulator/lab.js';

@@ -1,4 +1,5 @@
 /** Waits in real time, in tests and in plain Node programs. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 
 export interface WaitOptions {

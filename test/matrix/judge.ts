@@ -1,4 +1,5 @@
 /** Decides from the wiring and the faults alone which nodes could serve the client. */
+
 import { isGateway, nodesOf, poweredOff, SWITCHES, type MatrixFault, type NicName, type Site } from './sites.js';
 
 const has = (faults: readonly MatrixFault[], kind: MatrixFault['kind'], node?: string): boolean =>

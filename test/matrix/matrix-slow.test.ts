@@ -3,6 +3,7 @@
  * and that the hosts keep their routes.
  * `BATON_SEED` selects another sample, and `BATON_REPEAT` a larger one.
  */
+
 import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { repetitions } from '../repetitions.js';

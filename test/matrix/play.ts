@@ -1,4 +1,5 @@
 /** Plays one case of the fault matrix in the simulator, and reports what the client and the switch saw. */
+
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
 import { parseScenario } from '../../src/simulation/load.js';
 import { runScenario } from '../../src/simulation/scenario-run.js';

@@ -1,4 +1,5 @@
 /** Checks the voting rules exhaustively with Spin, and shows that the model fails without each rule that it is meant to prove. */
+
 import { execFile, spawnSync } from 'node:child_process';
 import { copyFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,7 +1,8 @@
 /** Bundles the explorer into one file, with or without a planted bug. */
+
 import { readFile } from 'node:fs/promises';
-import { fileURLToPath } from 'node:url';
 import { join, relative } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { context, type BuildContext, type Plugin } from 'esbuild';
 import { applyMutant, type Mutant } from './mutant.js';
 

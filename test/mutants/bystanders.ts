@@ -1,4 +1,5 @@
 /** Planted bugs in the rules that keep the active node serving when its disk, a standby or the arbiter fails. */
+
 import type { Mutant } from './mutant.js';
 
 export const BYSTANDER_MUTANTS: readonly Mutant[] = [

@@ -1,4 +1,5 @@
 /** The catalog of all planted bugs. */
+
 import { BYSTANDER_MUTANTS } from './bystanders.js';
 import { CHANGE_MUTANTS } from './change.js';
 import { FENCING_MUTANTS } from './fencing.js';

@@ -1,4 +1,5 @@
 /** Planted bugs in configuration changes, and in announced restarts that the cluster waits for. */
+
 import type { Mutant } from './mutant.js';
 
 const KEEPS_LEASE = '  return applied?.before?.digest === before.digest && runsRevision(file, applied);';

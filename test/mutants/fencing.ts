@@ -1,4 +1,5 @@
 /** Planted bugs in the timing of fencing. */
+
 import type { Mutant } from './mutant.js';
 
 const FENCING = 'src/core/membership/fencing/fencing.ts';

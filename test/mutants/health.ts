@@ -2,6 +2,7 @@
  * Planted bugs in health detection: interfaces, peers, and frames that are replayed, forged or sent under a different
  * configuration.
  */
+
 import type { Mutant } from './mutant.js';
 
 export const HEALTH_MUTANTS: readonly Mutant[] = [

@@ -1,4 +1,5 @@
 /** Tries one seed after another until a planted bug violates an invariant. */
+
 import type { InvariantName, Mutant } from './mutant.js';
 import { runExplorerProcess } from './trial.js';
 

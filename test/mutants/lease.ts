@@ -1,4 +1,5 @@
 /** Planted bugs in leases and the gate, which determine how long a node may serve and enforce that limit. */
+
 import type { Mutant, SourceEdit } from './mutant.js';
 
 /** Makes every renewal a transaction, as on a host where the packets do not work. This edit is no bug by itself. */

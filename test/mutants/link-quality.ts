@@ -1,4 +1,5 @@
 /** Planted bugs in the measurement of loss, and in what it moves. */
+
 import type { Mutant } from './mutant.js';
 
 export const LINK_QUALITY_MUTANTS: readonly Mutant[] = [

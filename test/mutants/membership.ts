@@ -1,4 +1,5 @@
 /** Planted bugs in cluster membership: votes, the cluster state, voters and the arbiter. */
+
 import type { Mutant } from './mutant.js';
 
 export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [

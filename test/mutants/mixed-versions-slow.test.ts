@@ -4,6 +4,7 @@
  * In CI, test/daemon/upgrade-kernel.test.ts covers this feature.
  * @module-tag release
  */
+
 import { expect, onTestFinished, test } from 'vitest';
 import { whyReleasesUnavailable } from '../release.js';
 import { repetitions } from '../repetitions.js';

@@ -2,13 +2,14 @@
  * Checks that each planted bug is still caught by its recorded seed, and that the same seed finds no violation without
  * the bug. `npm run mutants` searches for the seeds. A fraction in `BATON_REPEAT` selects a sample of the bugs that CI leaves out.
  */
+
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { transform } from 'esbuild';
 import { afterAll, describe, expect, test } from 'vitest';
-import { STRATEGIES } from '../../src/simulation/explorer/strategy-registry.js';
 import { exploreSeed } from '../../src/simulation/explorer/exploration.js';
+import { STRATEGIES } from '../../src/simulation/explorer/strategy-registry.js';
 import { seededSample } from '../sample.js';
 import { RELEASE_TAG } from '../suites.js';
 import { MutantBuilder, REPO_ROOT } from './build.js';

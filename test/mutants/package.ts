@@ -1,4 +1,5 @@
 /** Planted bugs in package placement, and in the conditions for moving a package to another node. */
+
 import type { Mutant } from './mutant.js';
 
 export const PACKAGE_MUTANTS: readonly Mutant[] = [

@@ -1,4 +1,5 @@
 /** The vitest configuration for `tested-slow.test.ts`. It runs the sources with the planted bug that BATON_PLANTED names. */
+
 import { relative } from 'node:path';
 import { defineConfig } from 'vitest/config';
 import { RELEASE_TAG } from '../suites.js';

@@ -1,4 +1,5 @@
 /** Planted bugs that show only when an operator follows the procedures of the manual. */
+
 import type { Mutant } from './mutant.js';
 
 export const PROCEDURE_MUTANTS: readonly Mutant[] = [

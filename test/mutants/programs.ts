@@ -1,4 +1,5 @@
 /** Planted bugs in how programs are started, monitored and stopped. */
+
 import type { SourceEdit, Mutant } from './mutant.js';
 
 const edit = (file: string, find: string, replace: string): SourceEdit[] => [

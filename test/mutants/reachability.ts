@@ -1,4 +1,5 @@
 /** Planted bugs in the reachability probes, and in the verdict that says whether clients are served. */
+
 import type { Mutant } from './mutant.js';
 
 export const REACHABILITY_MUTANTS: readonly Mutant[] = [

@@ -1,4 +1,5 @@
 /** Planted bugs in relayed moves and drains. There is at least one for each of the rules M1 to M8. */
+
 import type { Mutant } from './mutant.js';
 
 const SOURCE = 'src/core/takeover/relay/source.ts';

@@ -1,4 +1,5 @@
 /** Lets today's simulator and invariants read the state of a released state machine. */
+
 import type { Node } from '../../src/core/node.js';
 
 /** Maps today's name of a stage's state to its name in the versions up to 0.11.0. */

@@ -1,4 +1,5 @@
 /** Planted bugs in the route metric of routed networks, and in the commands that move provider addresses. */
+
 import type { Mutant } from './mutant.js';
 
 const CLAIM = 'src/core/takeover/provider/claim.ts';

@@ -4,6 +4,7 @@
  *
  *   npm run mutants -- [NAME...] [--seeds 5000] [--aim AIM] [--jobs 1] [--json]
  */
+
 import { parseArgs } from 'node:util';
 import { MutantBuilder } from './build.js';
 import { MUTANTS } from './catalogue.js';

@@ -1,4 +1,5 @@
 /** Planted bugs that forget an input of a skipped evaluation. */
+
 import type { Mutant } from './mutant.js';
 
 export const SHORTCUT_MUTANTS: readonly Mutant[] = [

@@ -2,6 +2,7 @@
  * The entry point that is bundled with a planted bug. It explores the seeds named in its argument and writes one line
  * of JSON for each.
  */
+
 import { exploreSeed } from '../../src/simulation/explorer/exploration.js';
 
 /** The command-line argument, which is passed as JSON. */

@@ -1,4 +1,5 @@
 /** Planted bugs in how addresses move: interface failover, owned resources, MAC addresses and restarts. */
+
 import type { Mutant } from './mutant.js';
 
 export const TAKEOVER_MUTANTS: readonly Mutant[] = [

@@ -2,6 +2,7 @@
  * In CI, test/mutants/mutants-slow.test.ts covers this feature.
  * @module-tag release
  */
+
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

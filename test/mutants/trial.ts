@@ -1,11 +1,12 @@
 /** Runs a bundled explorer in a separate process, because a planted bug may crash or hang it. */
+
 import { spawn } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { createTempDirectory, removeDirectory } from '../kit/directory.js';
-import type { SeedResultLine, ExplorerRequest } from './subject.js';
 import { fastestNodeCommand } from '../other-node.js';
+import type { SeedResultLine, ExplorerRequest } from './subject.js';
 
 export interface ExplorerProcessOptions {
   /** The bundled source, as returned by `MutantBuilder.build`. */

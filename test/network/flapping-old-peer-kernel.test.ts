@@ -1,4 +1,5 @@
 /** Tests a flapping link beside a daemon of version 0.7.0, which does not say whether it shared the outages. */
+
 import { expect, onTestFinished, test } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
 import { parseFault } from '../../drivers/scenario/scenario.js';

@@ -1,6 +1,7 @@
 /**
  * batond beside Debian's network managers, under a real systemd, with the shipped units and the default timing.
  */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { REPAIR_BACK_OFF_RESET_MS } from '../../src/core/base/back-off.js';

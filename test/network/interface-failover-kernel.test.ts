@@ -5,6 +5,7 @@
  *     alpha ══ left ─┬─ client
  *                    └─ router ── remote
  */
+
 import { execFile, execFileSync, spawn } from 'node:child_process';
 import { promisify } from 'node:util';
 import { expect, it, onTestFinished } from 'vitest';

@@ -1,4 +1,5 @@
 /** A server with six NICs that boots this host's Debian from an overlay, with one network manager and the shipped units. */
+
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';

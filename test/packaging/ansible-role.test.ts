@@ -1,4 +1,5 @@
 /** Fast checks of the Ansible role. `npm run test:deb -- ansible` runs the role against real servers. */
+
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';

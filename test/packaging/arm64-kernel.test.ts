@@ -4,6 +4,7 @@
  * In CI, test/packaging/portability-kernel.test.ts covers this feature.
  * @module-tag release
  */
+
 import { readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { expect, test } from 'vitest';

@@ -1,4 +1,5 @@
 /** Tests the contents and metadata of the Debian package. `npm run test:deb` builds and installs it. */
+
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

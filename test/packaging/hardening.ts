@@ -1,4 +1,5 @@
 /** Inspects the built binaries, because a flag that the build ignores protects nothing. */
+
 import { execFileSync } from 'node:child_process';
 import { expect } from 'vitest';
 

@@ -6,6 +6,7 @@
  * In CI, test/daemon/container-kernel.test.ts and test/daemon/unprivileged-kernel.test.ts cover this feature.
  * @module-tag release
  */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';

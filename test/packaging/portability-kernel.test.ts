@@ -1,4 +1,5 @@
 /** Compiles all C code for arm64 and for musl with warnings as errors, and runs a program under each keeper. */
+
 import { execFile, spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, realpathSync, symlinkSync } from 'node:fs';
 import { connect } from 'node:net';

@@ -1,4 +1,5 @@
 /** Builds the RPM package, unpacks it and runs the unpacked baton. `npm run test:deb -- rpm` installs and upgrades it. */
+
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

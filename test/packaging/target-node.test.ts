@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { debianControlText } from '../../packaging/control.js';
-import { MINIMUM_VERSIONS } from '../../src/host/platform.js';
 import { withoutPrefix } from '../../packaging/embedded-node.js';
 import { defaultNode, isFitForRelease, selectNode, type TargetNode } from '../../packaging/target-node.js';
+import { MINIMUM_VERSIONS } from '../../src/host/platform.js';
 
 const now = new Date('2026-12-01');
 const embedded = (version: string, isFromDistribution = false): TargetNode => ({

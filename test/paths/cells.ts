@@ -4,6 +4,7 @@
  *   router   h1  h2      h3  h4      h5  h6
  *      └───── left ══════ middle ═════ right
  */
+
 import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
 import type { FaultyPathState, LinkFaultStatus } from '../../src/core/reporting/link-status.js';
 import { blamedParts, type NetworkPart } from '../../src/simulation/invariant/network-parts.js';

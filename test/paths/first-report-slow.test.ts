@@ -1,4 +1,5 @@
 /** Checks that the link history and the event log report the faults of a new cluster, and nothing else. */
+
 import { expect, test } from 'vitest';
 import { parseFault } from '../../drivers/scenario/fault.js';
 import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';

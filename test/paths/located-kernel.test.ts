@@ -1,4 +1,5 @@
 /** Runs the cells with real daemons and LLDP, and checks that the status, the matrix, the history and the console agree. */
+
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { createInterface } from 'node:readline';

@@ -1,4 +1,5 @@
 /** Runs the cells in the simulator, which can watch every node at every second. */
+
 import { expect, test } from 'vitest';
 import { parseFault } from '../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../drivers/simulator/lab.js';
@@ -8,6 +9,7 @@ import { PathSampler, SAMPLE_EACH_MS } from '../../src/daemon/link-history/sampl
 import { diagnose } from '../../src/render/diagnosis/diagnose.js';
 import { eventSentence } from '../../src/render/events/sentence.js';
 import { snapshotOf } from '../companion/console/simulated-page.js';
+import { startLabAtOnce } from '../kit/simulator.js';
 import {
   CELLS,
   HOSTS,
@@ -19,7 +21,6 @@ import {
   partsNamed,
   type Cell,
 } from './cells.js';
-import { startLabAtOnce } from '../kit/simulator.js';
 
 async function startMonitor(): Promise<SimulatorLab> {
   const switches = Object.entries(HOSTS_BY_SWITCH).map(

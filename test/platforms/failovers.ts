@@ -3,6 +3,7 @@
  * observes. Each node is a network namespace, and a `Platform` runs batond in it. The file does not import vitest,
  * because it also runs in a guest.
  */
+
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandResult } from '../../drivers/lab.js';

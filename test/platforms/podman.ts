@@ -1,4 +1,5 @@
 /** Builds the sample image and runs the sample Compose file with Podman as the engine, with storage in a folder of its own. */
+
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

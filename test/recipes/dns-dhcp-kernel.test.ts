@@ -5,6 +5,7 @@
  * test/render/diagnosis/missing-address-kernel.test.ts cover this feature.
  * @module-tag release
  */
+
 import { readFileSync } from 'node:fs';
 import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 import { isProgramInPath } from '../../drivers/program.js';

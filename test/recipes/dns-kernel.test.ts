@@ -7,6 +7,7 @@
  * In CI, test/drivers/agent/dns-check-kernel.test.ts and test/daemon/relayed-move-kernel.test.ts cover this feature.
  * @module-tag release
  */
+
 import { spawnSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from 'vitest';

@@ -1,4 +1,5 @@
 /** Builds and reads the few DNS messages that the client and the upstream server of a DNS pair exchange (RFC 1035, section 4.1). */
+
 import type { Socket } from 'node:net';
 
 const HEADER_BYTES = 12;

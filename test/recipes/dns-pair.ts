@@ -1,4 +1,5 @@
 /** Two fresh Debian servers that are set up by the commands and files of docs/recipes/dns.md, or with keepalived instead of baton. */
+
 import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';

@@ -4,6 +4,7 @@
  *
  * Usage: dns-queries.js IPV4 IPV6
  */
+
 import { randomBytes } from 'node:crypto';
 import { createSocket, type Socket } from 'node:dgram';
 import { connect, isIPv6 } from 'node:net';

@@ -1,4 +1,5 @@
 /** A program that is the upstream server of a DNS pair, until its standard input ends. It is slow, so that queries are always in progress. */
+
 import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
 import { encodeResponse, onTcpMessage, withLength } from './dns-messages.js';

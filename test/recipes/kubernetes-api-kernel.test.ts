@@ -6,6 +6,7 @@
  * In CI, test/recipes/kubernetes-kernel.test.ts covers this feature.
  * @module-tag release
  */
+
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { API_ADDRESS, KubernetesSite } from './kubernetes-site.js';
 import { PATIENCE, reasonToSkip } from './sample-lab.js';

@@ -1,4 +1,5 @@
 /** Runs docs/samples/kubernetes.yaml against HTTPS servers that imitate kube-apiserver. Each test continues from the last. */
+
 import { rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { LabCertificates } from '../../drivers/namespaces/certificates.js';

@@ -2,6 +2,7 @@
  * Three servers with real Kubernetes API servers on alpha and beta. etcd and kubectl run on the client. There are no
  * kubelets, so kubeadm only creates the certificates.
  */
+
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -8,6 +8,7 @@
  * In CI, test/recipes/gateway/recipe-kernel.test.ts covers this feature.
  * @module-tag release
  */
+
 import { rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { BackgroundProcess } from '../../drivers/namespaces/shell.js';

@@ -4,6 +4,7 @@
  *
  * Proves: docs/recipes/patroni.md, docs/samples/patroni.yaml
  */
+
 import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, onTestFailed, vi } from 'vitest';

@@ -1,4 +1,5 @@
 /** Runs a shipped sample configuration on real daemons, in network namespaces. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, vi } from 'vitest';
 import { parse } from 'yaml';

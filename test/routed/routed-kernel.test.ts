@@ -4,6 +4,7 @@
  * Proves: docs/samples/routed/cluster.yaml, docs/samples/routed/node-bird.conf, docs/samples/routed/node-frr.conf
  * Proves: docs/samples/routed/router-bird.conf, docs/samples/routed/router-frr.conf
  */
+
 import { test } from 'vitest';
 import { kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
 import { monotonicMs } from '../../drivers/namespaces/prober.js';

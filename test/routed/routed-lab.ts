@@ -7,6 +7,7 @@
  *
  * The last two hosts show whether a node would answer for a virtual IP although the best route leads elsewhere.
  */
+
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

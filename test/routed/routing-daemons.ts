@@ -1,4 +1,5 @@
 /** Runs Debian's BIRD and FRR in a network namespace, with all of their files in one folder. */
+
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { BackgroundProcess, runOrThrow } from '../../drivers/namespaces/shell.js';

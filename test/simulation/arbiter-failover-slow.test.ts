@@ -1,4 +1,5 @@
 /** Measures, in virtual time, a node failover that closely follows a write to the arbiter. */
+
 import { expect, it } from 'vitest';
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
 import { parseScenario } from '../../src/simulation/load.js';

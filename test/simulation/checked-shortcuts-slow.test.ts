@@ -1,4 +1,5 @@
 /** Cases in which a stage must not skip its evaluation. The explorer found them, and their timing depends on the seed. */
+
 import { readdirSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { test } from 'vitest';

@@ -1,4 +1,5 @@
 /** Tests `baton demo` on the simulator: its narration, its raw events and its totals. */
+
 import { beforeAll, describe, expect, it } from 'vitest';
 import { stepText, summaryText } from '../../src/cli/output/demo-text.js';
 import { colorizerFor } from '../../src/render/text/colors.js';

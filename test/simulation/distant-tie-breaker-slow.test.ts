@@ -1,4 +1,5 @@
 /** Simulates two nodes whose tie-breaker is 50 ms away. The seed and the time of the fault vary the election timers. */
+
 import { expect, it } from 'vitest';
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
 import { parseScenario } from '../../src/simulation/load.js';

@@ -1,4 +1,5 @@
 /** Checks that scenario runs produce well-formed JUnit XML, with one test case per expectation and correct totals. */
+
 import { XMLParser, XMLValidator } from 'fast-xml-parser';
 import { describe, expect, it } from 'vitest';
 import { scenarioRunsToJunit } from '../../src/cli/output/scenario-junit.js';

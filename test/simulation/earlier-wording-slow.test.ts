@@ -1,4 +1,5 @@
 /** Released scenario files that expect the text of a message must keep passing. Today's scenarios expect codes. */
+
 import { describe, expect, test } from 'vitest';
 import { beginsWithExpectedText } from '../../src/simulation/earlier-wording.js';
 import { listScenarios, loadScenario, parseScenario } from '../../src/simulation/load.js';

@@ -1,10 +1,11 @@
 /** Tests that a wrong expectation fails, and when a condition is judged. */
+
 import { expect, test } from 'vitest';
 import { scenarioSchema } from '../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
 import { parseScenario } from '../../src/simulation/load.js';
-import { runScenario } from '../../src/simulation/scenario-run.js';
 import { runConditions } from '../../src/simulation/run-conditions.js';
+import { runScenario } from '../../src/simulation/scenario-run.js';
 
 const VIP = '10.77.0.100';
 

@@ -3,11 +3,12 @@
  * decides differently.
  * Understand it first, then accept it with `BATON_GOLDEN=1 npx vitest run test/simulation/golden`.
  */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import type { ScenarioReport } from '../../src/simulation/report.js';
 import { loadScenario } from '../../src/simulation/load.js';
+import type { ScenarioReport } from '../../src/simulation/report.js';
 import { expectToPassInSimulator, GOLDEN_SCENARIOS } from './shipped-scenarios.js';
 
 const folder = fileURLToPath(new URL('../golden/', import.meta.url));

@@ -6,11 +6,12 @@
  * In CI, test/core/health/sessions/keys.test.ts covers this feature.
  * @module-tag release
  */
+
 import { expect, it } from 'vitest';
-import { runScenario } from '../../src/simulation/scenario-run.js';
+import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
 import { listScenarios, loadScenario } from '../../src/simulation/load.js';
-import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
+import { runScenario } from '../../src/simulation/scenario-run.js';
 import { seededRandom } from '../core/health/fabric.js';
 import { repetitions } from '../repetitions.js';
 

@@ -1,10 +1,10 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { listScenarios, loadScenario, parseScenario } from '../../src/simulation/load.js';
 import { parseFault } from '../../drivers/scenario/scenario.js';
-import { directoryForTest } from '../kit/scoped-directory.js';
 import { summarizeScenarios } from '../../src/simulation/included-scenarios.js';
+import { listScenarios, loadScenario, parseScenario } from '../../src/simulation/load.js';
+import { directoryForTest } from '../kit/scoped-directory.js';
 
 const minimal = `
 title: t

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { MacLocationInterval } from '../../drivers/lab.js';
-import { findMacFlaps } from '../../src/simulation/invariant/one-port.js';
 import type { JournalEntry } from '../../src/core/status.js';
+import { findMacFlaps } from '../../src/simulation/invariant/one-port.js';
 
 const MAC = '02:ba:73:00:00:64';
 

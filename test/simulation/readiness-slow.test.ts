@@ -1,11 +1,12 @@
 /** Tests the regular readiness tests in simulated clusters with default settings. */
+
 import { expect, test } from 'vitest';
 import { parseFault } from '../../drivers/scenario/scenario.js';
 import { reproduceClusterState } from '../../src/simulation/what-if/reproduce-state.js';
 import { buildWhatIfScenario } from '../../src/simulation/what-if/simulation-run.js';
 import { whatIfInputFromStatus } from '../../src/simulation/what-if/situation.js';
-import { sampleSituation } from './what-if/sample.js';
 import { buildLab } from '../kit/simulator.js';
+import { sampleSituation } from './what-if/sample.js';
 
 const ROUTED = `
 cluster: edge

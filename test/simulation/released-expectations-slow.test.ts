@@ -5,6 +5,7 @@
  * In CI, test/simulation/earlier-wording-slow.test.ts covers this feature.
  * @module-tag release
  */
+
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import type { Scenario } from '../../drivers/scenario/scenario.js';

@@ -2,6 +2,7 @@
  * Checks that the configuration files in docs/reference/equivalents.md, docs/deploying/pacemaker.md and
  * docs/configuring/storage.md behave as those pages describe.
  */
+
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { readClusterFile } from '../../src/config/parse.js';

@@ -2,10 +2,10 @@ import { describe, expect, it } from 'vitest';
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
 import { scenarioVerdictText } from '../../src/cli/output/scenario-text.js';
 import { colorizerFor } from '../../src/render/text/colors.js';
-import { runScenario } from '../../src/simulation/scenario-run.js';
 import { openScenarioBackend } from '../../src/simulation/labs.js';
-import type { TimelineLine } from '../../src/simulation/report.js';
 import { loadScenario, parseScenario } from '../../src/simulation/load.js';
+import type { TimelineLine } from '../../src/simulation/report.js';
+import { runScenario } from '../../src/simulation/scenario-run.js';
 
 const scenarioText = (steps: string, always = ''): string => `
 title: a cable

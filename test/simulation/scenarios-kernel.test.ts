@@ -1,4 +1,5 @@
 /** Short scenarios from different areas, run to their end with real daemons. The release tier runs all scenarios. */
+
 import { test } from 'vitest';
 import { loadScenario } from '../../src/simulation/load.js';
 import { expectToPassOnKernel } from '../kernel-scenario.js';

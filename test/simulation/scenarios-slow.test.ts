@@ -1,4 +1,5 @@
 /** Runs the shipped scenarios that golden-slow.test.ts does not run. */
+
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { packageRoot } from '../../src/config/version.js';

@@ -1,4 +1,5 @@
 /** Runs a shipped scenario on the simulator, against its own expectations and the invariants. */
+
 import { expect } from 'vitest';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
 import { eventSentence } from '../../src/render/events/sentence.js';

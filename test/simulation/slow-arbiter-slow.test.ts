@@ -1,4 +1,5 @@
 /** Simulates a survivor whose arbiter is slow or pauses. Each node runs a package, so the survivor may be in either role. */
+
 import { expect, it } from 'vitest';
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
 import { parseScenario } from '../../src/simulation/load.js';

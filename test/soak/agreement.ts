@@ -1,4 +1,5 @@
 /** Compares what baton said during a soak run with what the client experienced. */
+
 import { messageHeadline, type NotificationMessage } from '../../src/companion/notify/message.js';
 import { mailSubject } from '../../src/companion/notify/transport/mail.js';
 import type { Availability } from '../../src/render/alarm/service-state.js';

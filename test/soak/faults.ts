@@ -1,4 +1,5 @@
 /** Defines the faults that a soak test injects. */
+
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Random } from '../../drivers/simulator/random.js';

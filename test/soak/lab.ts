@@ -1,17 +1,18 @@
 /** The servers of a soak run with their disks, power supplies and observers. */
+
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { truncateSync, writeFileSync } from 'node:fs';
 import type { Server } from 'node:http';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import type { StatusDocument } from '../../src/render/status-document.js';
+import { monotonicMs } from '../../drivers/namespaces/prober.js';
 import { Control } from '../../src/client/control.js';
 import { serviceStates } from '../../src/render/alarm/service-state.js';
+import type { StatusDocument } from '../../src/render/status-document.js';
 import type { AvailabilityReport } from '../../src/uptime/report.js';
 import type { DebianMachine } from '../deb/machine.js';
 import { DebianTestSite } from '../deb/site.js';
-import { monotonicMs } from '../../drivers/namespaces/prober.js';
 import { unresolvedNotifications, type ReceivedNotification } from './agreement.js';
 import { SERVICES, type WriterSample, SERVICE_PACKAGES } from './judge.js';
 import { PowerSupply, serveFenceRequests } from './power.js';

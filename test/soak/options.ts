@@ -1,4 +1,5 @@
 /** Parses the command line of the soak test. */
+
 import { randomInt } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';

@@ -1,4 +1,5 @@
 /** The webhook receiver of the soak test. It runs beside the client, and passes each notification to its parent process. */
+
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { monotonicMs } from '../../drivers/namespaces/prober.js';

@@ -1,11 +1,12 @@
 /** The power supply of the servers, and the switch through which the fence agent controls it. */
+
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, existsSync, fstatSync, openSync, statSync, writeFileSync } from 'node:fs';
 import { createServer, type Server } from 'node:http';
+import { monotonicMs } from '../../drivers/namespaces/prober.js';
 import type { DebianMachine } from '../deb/machine.js';
 import type { DebianTestSite } from '../deb/site.js';
-import { monotonicMs } from '../../drivers/namespaces/prober.js';
 import { MOUNT_POINT } from './setup.js';
 
 /** The time that a server spends in its firmware before it boots. */

@@ -2,6 +2,7 @@
  * The client process of the soak test. It runs in the switch's network namespace, and reports the result of every
  * request to its parent process.
  */
+
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../drivers/namespaces/prober.js';

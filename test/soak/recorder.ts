@@ -1,4 +1,5 @@
 /** Collects the observations of a soak run into the history that `judgeSoakRun` evaluates. */
+
 import type { SoakStatements } from './agreement.js';
 import { SERVICES, type SoakHistory, type Service } from './judge.js';
 import type { ProbeResult } from './probe-process.js';

@@ -1,4 +1,5 @@
 /** Formats the result of a soak run. */
+
 import { downtimeMs, type SoakStatements } from './agreement.js';
 import {
   outageLimitMs,

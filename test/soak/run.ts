@@ -1,4 +1,5 @@
 /** `npm run test:soak`: injects random faults into two Debian servers that run baton with its defaults. See docs/reference/internals/soak-test.md. */
+
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,5 @@
 /** Configures the two servers as an administrator would. The file overrides no default but the rate of notifications. */
+
 import type { DebianMachine } from '../deb/machine.js';
 import type { DebianTestSite } from '../deb/site.js';
 import type { Service } from './judge.js';

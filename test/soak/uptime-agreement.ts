@@ -1,4 +1,5 @@
 /** Compares the outages in each node's uptime report with those that the client saw, one by one. */
+
 import type { Outage as ReportEntry } from '../../src/uptime/report.js';
 import {
   PROBE_EVERY_MS,

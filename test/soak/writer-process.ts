@@ -2,6 +2,7 @@
  * Watches from the host which machines can write to the shared disk, and reports each change to its parent process.
  * The only argument is the JSON of `WatchedMachine[]`.
  */
+
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { monotonicMs } from '../../drivers/namespaces/prober.js';

@@ -1,4 +1,5 @@
 /** Evaluates the report of a real vitest run, so that a change of its format cannot hide a skip. */
+
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

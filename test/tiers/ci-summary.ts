@@ -2,6 +2,7 @@
  * `ci-summary.js DIRECTORY` prints the end of the output of `.ci/run`, and sets its exit code. The file `steps` has one
  * line for each step: its name, exit code and seconds. A step has a NAME.log, and a NAME.json if it ran vitest.
  */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readTestResults, type TestResults } from './test-results.js';

@@ -2,6 +2,7 @@
  * `fastest-node.js PROGRAM [ARGUMENT...]` runs a program on the Node that runs the simulator fastest. If that version
  * cannot be installed, it uses this one.
  */
+
 import { spawnSync } from 'node:child_process';
 import { FASTEST_NODE_VERSION, fastestNodeCommand, installNode } from '../other-node.js';
 

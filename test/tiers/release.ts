@@ -1,4 +1,5 @@
 /** `npm run test:release`: runs the release tier on the last commit, or resumes it. See test/README.md. */
+
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';

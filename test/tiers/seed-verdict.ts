@@ -1,4 +1,5 @@
 /** Judges a batch of explored seeds. */
+
 import type { SeedReport } from '../../src/simulation/explorer/exploration.js';
 
 /** The share of seeds that may have a wrong report (S24, S26). No other violation is tolerated. */

@@ -1,4 +1,5 @@
 /** `seeds.js FIRST COUNT [STRATEGY]` explores seeds for the release tier, which tolerates a low rate of wrong reports. */
+
 import type { SeedReport } from '../../src/simulation/explorer/exploration.js';
 import { exploreSeeds } from '../../src/simulation/explorer/jobs.js';
 import { judgeSeeds } from './seed-verdict.js';

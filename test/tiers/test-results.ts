@@ -1,4 +1,5 @@
 /** Evaluates the JSON report of a vitest run. */
+
 import { readFileSync } from 'node:fs';
 import type { JsonTestResults } from 'vitest/reporters';
 import { RELEASE_TAG } from '../suites.js';

@@ -1,4 +1,5 @@
 /** Tests that the uptime watcher examines only the packages that may have changed, and misses nothing by doing so. */
+
 import { expect, test } from 'vitest';
 import { parseFault } from '../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../drivers/simulator/lab.js';

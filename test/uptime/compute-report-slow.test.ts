@@ -1,13 +1,14 @@
 /** Tests the uptime report with hand-written log entries, and the file that stores those entries. */
+
 import { appendFileSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { noColors } from '../../src/render/text/colors.js';
-import type { DaemonStatus, JournalLine } from '../../src/core/reporting/daemon-status.js';
 import { DAY_MS } from '../../src/config/values/duration.js';
+import type { DaemonStatus, JournalLine } from '../../src/core/reporting/daemon-status.js';
 import { Journal } from '../../src/daemon/logging/journal.js';
-import { renderReportPage } from '../../src/uptime/page.js';
+import { noColors } from '../../src/render/text/colors.js';
 import { computeReport } from '../../src/uptime/compute-report.js';
+import { renderReportPage } from '../../src/uptime/page.js';
 import { formatReport } from '../../src/uptime/text.js';
 import { isUptimeLogCurrent, readUptimeLog, type UptimeLogEntry } from '../../src/uptime/uptime-file.js';
 import { directoryForTest } from '../kit/scoped-directory.js';

@@ -1,4 +1,5 @@
 /** Tests the exchange of uptime entries over a lossy link, and the report that is computed from them. */
+
 import { expect, test } from 'vitest';
 import { takeUnitFact } from '../../drivers/keeper/systemd-unit.js';
 import type { ProgramRun } from '../../src/core/input.js';

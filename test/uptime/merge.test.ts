@@ -1,4 +1,5 @@
 /** Tests when the active node's record refutes an outage that only a cut-off node saw. */
+
 import { expect, test } from 'vitest';
 import type { PackageAvailabilityInterval } from '../../src/uptime/intervals.js';
 import { mergeViews } from '../../src/uptime/merge.js';

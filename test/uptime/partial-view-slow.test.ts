@@ -1,4 +1,5 @@
 /** The verdict and the report of a node that sees only a part of what happens. */
+
 import { expect, test } from 'vitest';
 import { scenarioSchema, type Fault } from '../../drivers/scenario/scenario.js';
 import { serviceStates } from '../../src/render/alarm/service-state.js';

@@ -1,4 +1,5 @@
 /** Checks that the uptime report, drills and the status count no outage for a relayed move, unless the relay fails. */
+
 import { expect, test } from 'vitest';
 import { LiveFailoverDrill } from '../../src/companion/drill/drill.js';
 import { serviceStates } from '../../src/render/alarm/service-state.js';

@@ -4,13 +4,14 @@
  * In CI, test/uptime/partial-view-slow.test.ts covers this feature.
  * @module-tag release
  */
+
 import { fileURLToPath } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
-import { exploreSeed } from '../../src/simulation/explorer/exploration.js';
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
+import { Node } from '../../src/core/node.js';
+import { exploreSeed } from '../../src/simulation/explorer/exploration.js';
 import { loadScenario } from '../../src/simulation/load.js';
 import { runScenario } from '../../src/simulation/scenario-run.js';
-import { Node } from '../../src/core/node.js';
 import { PackageAvailabilityLogger } from '../../src/uptime/watch.js';
 import { repetitions } from '../repetitions.js';
 

@@ -4,6 +4,7 @@
  * In CI, test/uptime/truth/truth-slow.test.ts covers this feature.
  * @module-tag release
  */
+
 import { expect, test } from 'vitest';
 import type { Fault } from '../../drivers/scenario/scenario.js';
 import { isOutageOver, serviceStates } from '../../src/render/alarm/service-state.js';

@@ -2,6 +2,7 @@
  * Writes a cpio archive in the "newc" format, which Linux unpacks as its initramfs
  * (Documentation/driver-api/early-userspace/buffer-format.rst).
  */
+
 import { closeSync, openSync, readFileSync, writeSync } from 'node:fs';
 
 const MAGIC = '070701';

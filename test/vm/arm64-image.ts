@@ -1,4 +1,5 @@
 /** Builds the root file system of an arm64 guest: baton's package, and the Debian 13 packages that it depends on. */
+
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { runTool } from '../../packaging/tools.js';

@@ -4,6 +4,7 @@
  * In CI, test/packaging/portability-kernel.test.ts and test/vm/debian-12-kernel.test.ts cover this feature.
  * @module-tag release
  */
+
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { buildArm64Deb } from '../deb/root.js';

@@ -1,4 +1,5 @@
 /** Runs guest/bond-ports.ts, which tests single ports of active-backup and LACP bonds. */
+
 import { join } from 'node:path';
 import { buildRelease } from '../release.js';
 import type { VmCase } from './case.js';

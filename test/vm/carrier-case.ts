@@ -1,4 +1,5 @@
 /** Tests a NIC whose carrier changes the kernel reports at most once per second, as it does for every physical NIC. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { assertThat, type VmCase, type VmFixture } from './case.js';
 import { GuestDaemon } from './guest-daemon.js';

@@ -1,4 +1,5 @@
 /** Defines a test case that runs in a virtual machine, and the fixture that it receives. */
+
 import type { ImageExtension } from './image.js';
 import type { VirtualMachine, VirtualMachineOptions } from './machine.js';
 import type { RecipeLab, RecipeLabOptions } from './recipe/lab.js';

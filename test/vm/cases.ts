@@ -1,4 +1,5 @@
 /** Lists all virtual machine test cases, with the fast ones first. */
+
 import { BOND_PORTS_CASE } from './bond-ports-case.js';
 import { CARRIER_CASE } from './carrier-case.js';
 import type { RecipeCase, VmCase } from './case.js';

@@ -1,4 +1,5 @@
 /** Declares the tests of a cluster on one of Debian's kernels. They share one guest, which runs guest/client.ts. */
+
 import { beforeAll, describe, expect, it } from 'vitest';
 import { withVmFixture } from './fixture.js';
 import type { Observations, Transition } from './guest/client.js';

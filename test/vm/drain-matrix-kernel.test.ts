@@ -4,6 +4,7 @@
  * In CI, test/vm/debian-12-kernel.test.ts covers this feature.
  * @module-tag release
  */
+
 import { beforeAll, it } from 'vitest';
 import { compileProber } from '../../drivers/namespaces/prober.js';
 import { findFaults } from '../drain/faults.js';

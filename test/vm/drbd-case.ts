@@ -4,6 +4,7 @@
  *
  * Proves: docs/recipes/drbd.md, docs/samples/drbd.yaml, docs/samples/drbd/baton-drbd, docs/samples/drbd/data.res
  */
+
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

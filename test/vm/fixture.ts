@@ -1,4 +1,5 @@
 /** Gives a test its virtual machines, and removes them and their files afterward. */
+
 import { join } from 'node:path';
 import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import type { VmFixture } from './case.js';

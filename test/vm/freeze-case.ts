@@ -4,14 +4,15 @@
  *
  *     alpha (guest) ══ sw, hb ══ beta, gamma (namespaces of this kernel), watcher
  */
+
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { stringify } from 'yaml';
 import type { CommandResult } from '../../drivers/lab.js';
 import { DaemonProcess } from '../../drivers/namespaces/daemon-process.js';
-import { runIpBatch } from '../../drivers/namespaces/shell.js';
 import { monotonicMs } from '../../drivers/namespaces/prober.js';
+import { runIpBatch } from '../../drivers/namespaces/shell.js';
 import { duration } from '../../drivers/scenario/scenario.js';
 import { leaseMs } from '../../src/core/membership/leases/lease-duration.js';
 import { poll } from '../kit/wait.js';

@@ -4,6 +4,7 @@
  * In CI, test/drivers/linux/gate-kernel.test.ts and test/drivers/linux/gate-packets-kernel.test.ts cover this feature.
  * @module-tag release
  */
+
 import { it } from 'vitest';
 import { withVmFixture } from './fixture.js';
 import { GATE_SELECTIONS, runGateTests } from './gate-case.js';

@@ -2,6 +2,7 @@
  * Runs batond in the guest and follows it through its log, which contains its events, because a `baton` command takes
  * ten seconds there.
  */
+
 import { stringify } from 'yaml';
 import { poll } from '../kit/wait.js';
 import type { VirtualMachine } from './machine.js';

@@ -4,6 +4,7 @@
  *
  * Proves: docs/samples/audit.rules
  */
+
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { debianRoot } from '../deb/root.js';

@@ -6,6 +6,7 @@
  *     /lib/modules     loaded on demand, as on a server
  *     /baton           bin, dist, build, node_modules, scenarios
  */
+
 import { execFileSync } from 'node:child_process';
 import {
   copyFileSync,

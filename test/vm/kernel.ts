@@ -2,6 +2,7 @@
  * Provides Debian's cloud kernels and the other packages that the guest needs and this host lacks. They are downloaded
  * once and unpacked, but never installed.
  */
+
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from 'node:fs';

@@ -2,6 +2,7 @@
  * Tests a bond, a team, and a VLAN on a bond, each used as one NIC. Their ports are virtual NICs that the QEMU monitor
  * unplugs.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../drivers/namespaces/prober.js';
 import { assertThat, type VmCase, type VmFixture } from './case.js';

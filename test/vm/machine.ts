@@ -4,6 +4,7 @@
  *
  *     run(command) ──▶ virtio-serial ──▶ guest/command-loop ──▶ bash -c        do(command) ──▶ QMP ──▶ QEMU
  */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { createWriteStream, existsSync } from 'node:fs';

@@ -4,6 +4,7 @@
  * In CI, test/vm/debian-12-kernel.test.ts covers this feature.
  * @module-tag release
  */
+
 import { it } from 'vitest';
 import { describeClusterOn } from './cluster-tests.js';
 import { withVmFixture } from './fixture.js';

@@ -2,6 +2,7 @@
  * A client for the QEMU monitor socket (docs/interop/qmp-spec.rst). It handles one command at a time and ignores
  * events.
  */
+
 import { createConnection, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 

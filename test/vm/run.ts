@@ -2,6 +2,7 @@
  * `npm run test:vm [NAME...]` runs the tests that the host's kernel cannot, in virtual machines with Debian 12's
  * kernel. It runs one case at a time on emulated processors, so that it needs no hardware virtualization.
  */
+
 import type { RecipeCase, VmCase } from './case.js';
 import { VM_CASE_NAMES, VM_CASES } from './cases.js';
 import { withVmFixture } from './fixture.js';

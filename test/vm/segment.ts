@@ -6,9 +6,10 @@
  *     guest eth0 ══ QEMU ══ tap c0 ┐ bridge sw ┌ veth ══ eth0 of a namespace (a node)
  *     guest eth1 ══ QEMU ══ tap c1 ┘           └ veth ══ eth0 of the watcher
  */
+
+import { removeNamespace } from '../../drivers/namespaces/names.js';
 import type { AddressOwnerProbeReport } from '../../drivers/namespaces/prober.js';
 import { NetworkProbeProcess, compileProber, monotonicMs } from '../../drivers/namespaces/prober.js';
-import { removeNamespace } from '../../drivers/namespaces/names.js';
 import { runIpBatch } from '../../drivers/namespaces/shell.js';
 import { addNamespace } from '../kit/namespace.js';
 

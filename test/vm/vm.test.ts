@@ -1,4 +1,5 @@
 /** Tests the parts of the VM harness that need no virtual machine. */
+
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

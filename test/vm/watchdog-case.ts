@@ -2,6 +2,7 @@
  * Tests batond with the kernel's software watchdog, which is configured to log a message instead of resetting the
  * machine.
  */
+
 import { assertThat, type VmCase } from './case.js';
 import { GuestDaemon } from './guest-daemon.js';
 

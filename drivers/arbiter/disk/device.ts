@@ -2,6 +2,7 @@
  * A block device or file that is read and written bypassing this host's caches (O_DIRECT), with writes flushed to the
  * medium (O_DSYNC). Any call may block indefinitely if the disk hangs.
  */
+
 import { closeSync, constants, fstatSync, openSync, readSync, statSync, writeSync, type Stats } from 'node:fs';
 import { allocateAlignedBuffer, readBlockDeviceSizes, lockFileByteRange } from '../../linux/native/disk.js';
 import { BLOCK_BYTES, roundUpToBlocks } from './layout.js';

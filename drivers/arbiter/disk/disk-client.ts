@@ -3,6 +3,7 @@
  * even if the disk hangs. Timed-out I/O continues, and no other request starts until it finishes, so an old write can
  * never land after a newer one.
  */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import type { Ms } from '../../../src/core/base/time.js';

@@ -2,6 +2,7 @@
  * Tracks the keys for reading and writing the arbiter disks during a cluster key rotation. They are kept in batond
  * rather than in the I/O process, because a restarted I/O process could not recover earlier keys from the key file.
  */
+
 import { statSync } from 'node:fs';
 import { readClusterKeys } from '../../../src/config/key.js';
 import { deriveDiskKey } from './layout.js';

@@ -3,6 +3,7 @@
  * would not see a competing node that reaches only the other. A write completes on all disks before any disk is read
  * again.
  */
+
 import type {
   ArbiterAnswer,
   DiskRequest,

@@ -3,6 +3,7 @@
  * While a disk hangs, this process is stuck in the kernel and cannot be killed, but batond can still run and stop. The
  * process holds a lock on this node's block until its write completes, so a later process cannot write before that.
  */
+
 import { readSync, writeSync } from 'node:fs';
 import type { DiskRequest } from '../../../src/core/membership/arbiter/arbiter-record.js';
 import { setThreadName } from '../../linux/native/syscalls.js';

@@ -17,6 +17,7 @@
  *         104 state length, 4   112 state SHA-256   144 run, 8   152 node name
  *         480 HMAC under the next key of the preceding bytes except the first HMAC; zeros if there is no next key
  */
+
 import { createHash, createHmac, hkdfSync, timingSafeEqual } from 'node:crypto';
 import type { ArbiterDiskBlock } from '../../../src/core/membership/arbiter/arbiter-record.js';
 import { parseDiskBlock } from '../../../src/core/membership/arbiter/disk-arbiter.js';

@@ -2,6 +2,7 @@
  * Initializes disks as an arbiter (`baton arbiter init`) by writing a header with a new `storageId`, and blank blocks.
  * Other data on a disk is overwritten only if forced, and never while the kernel uses the disk.
  */
+
 import { randomBytes } from 'node:crypto';
 import { closeSync, constants, existsSync, fsyncSync, openSync, statSync, unlinkSync, writeSync } from 'node:fs';
 import { DirectIoDevice, DiskError, toDiskError } from './device.js';

@@ -2,6 +2,7 @@
  * Accesses one disk of the arbiter. A node reads all nodes' blocks and writes its own (rule A7), but only after it has
  * verified that the header and its own record belong to this arbiter.
  */
+
 import type { ArbiterFailureReason, ArbiterDiskBlock } from '../../../src/core/membership/arbiter/arbiter-record.js';
 import {
   compareVersions,

@@ -2,6 +2,7 @@
  * Erases a disk that was used as an arbiter (`baton arbiter clear`). This needs no cluster key, because the disk's key
  * may have been lost.
  */
+
 import { existsSync } from 'node:fs';
 import { DirectIoDevice, DiskError } from './device.js';
 import {

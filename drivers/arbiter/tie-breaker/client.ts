@@ -2,6 +2,7 @@
  * Uses a tie-breaker as the arbiter. It offers the same compare-and-swap register as `../etcd.ts`. The stamp is part of
  * the encrypted value, so that everything the state machine learns from the tie-breaker was written by a node.
  */
+
 import { randomInt } from 'node:crypto';
 import { deriveTransportKey } from '../../../src/config/tie-breaker-credentials.js';
 import type { TieBreakerAddress } from '../../../src/config/values/tie-breaker-address.js';

@@ -3,6 +3,7 @@
  * lost packet, which a lease can hardly spare. An unanswered request is therefore repeated on another
  * connection, and the first answer counts. Every request is safe to repeat.
  */
+
 import { connect, type Socket } from 'node:net';
 import type { TieBreakerAddress } from '../../../src/config/values/tie-breaker-address.js';
 import type { Ms } from '../../../src/core/base/time.js';

@@ -1,4 +1,5 @@
 /** Explains why a request to a tie-breaker failed, and what to do about it. */
+
 import { JOIN_COMMAND } from '../../../src/config/tie-breaker-credentials.js';
 import { formatTieBreakerAddress, type TieBreakerAddress } from '../../../src/config/values/tie-breaker-address.js';
 import type { Refusal } from './protocol.js';

@@ -6,6 +6,7 @@
  * request takes one round trip. Replays are harmless instead: a reply is bound to the random nonce of its request, and
  * a swap names the version that it replaces, which is random and never comes back.
  */
+
 import { createHmac, randomBytes, timingSafeEqual } from 'node:crypto';
 
 const PROTOCOL = 1;

@@ -3,6 +3,7 @@
  * therefore neither read nor forge cluster state. During a key rotation, the value holds one copy for each cluster key,
  * because another node may have only one of them.
  */
+
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
 import { deflateRawSync, inflateRawSync } from 'node:zlib';
 import type { Register } from './protocol.js';

@@ -2,6 +2,7 @@
  * Performs `watch-clients`. Once a second, it brings the kernel's rules up to date, reads them, and reports any news.
  * The action itself only records the request, so it adds nothing to a failover. Native threads make the system calls.
  */
+
 import { nextBackOffMs } from '../../../src/core/base/back-off.js';
 import type { Ms } from '../../../src/core/base/time.js';
 import {

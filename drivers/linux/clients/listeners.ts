@@ -2,14 +2,15 @@
  * Lists the listening TCP sockets and the unconnected UDP sockets through sock_diag(7). The kernel does not walk its
  * table of TCP connections for this. Unlike `ListenerLookup`, it also finds sockets that are bound to an interface.
  */
+
 import type { ServicePort } from '../../../src/core/io/probe-io.js';
 import { formatIp } from '../../../src/core/wire/ip.js';
+import { AF } from '../native/socket.js';
 import { DumpCollector } from '../netlink/dump.js';
 import { writeU32 } from '../netlink/host-order.js';
 import { attributeMap, decodeMessages, encodeMessage, NLM_F_DUMP, NLM_F_REQUEST } from '../netlink/message.js';
 import { encodeSocketFilter, FIELD, isIpv4Mapped, NETLINK_SOCK_DIAG } from '../netlink/sock-diag.js';
 import { withThreadedSession, type AskKernel } from '../netlink/threaded-session.js';
-import { AF } from '../native/socket.js';
 import { IP_PROTOCOL } from './port-key.js';
 
 type Protocol = ServicePort['protocol'];

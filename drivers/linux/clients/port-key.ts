@@ -1,4 +1,5 @@
 /** Converts between a port of a virtual IP and its key in the sets of `rules.ts`. */
+
 import type { ServicePort } from '../../../src/core/io/probe-io.js';
 import { formatIp, ipBytes } from '../../../src/core/wire/ip.js';
 import type { IpFamily } from '../gate/rule-parts.js';

@@ -2,12 +2,14 @@
  * Adds the rules that count clients to the gate's table, and removes them. It uses the gate's session, which owns the
  * table, but transactions of its own, so that the gate works whether or not the kernel accepts them.
  */
+
 import { isDeepEqual } from '../../../src/core/base/equality.js';
 import { familiesOf, type GateConfigLists } from '../gate/hook-rules.js';
 import { dumpChains, dumpSets } from '../gate/inspection.js';
 import { addressKeys } from '../gate/relay-rules.js';
 import { nicKey, type IpFamily } from '../gate/rule-parts.js';
 import { INET_GATE_TABLE as TABLE, rewriteHookRules } from '../gate/rules.js';
+import type { NftablesSession } from '../netlink/nftables-session.js';
 import {
   addElements,
   deleteChain,
@@ -20,7 +22,6 @@ import {
   newSet,
   type NftMessage,
 } from '../netlink/nftables.js';
-import type { NftablesSession } from '../netlink/nftables-session.js';
 import { isOfFamily, isUdpPort, toDatagramKey, type PortKey } from './port-key.js';
 import { belongsToClientRules, clientRules, clientsName, DATAGRAM_COUNTERS, type ClientRuleLayout } from './rules.js';
 

@@ -20,6 +20,7 @@
  * Every element that a packet adds has a timeout, and either belongs to a watched port or is subject to a rate limit.
  * No traffic can therefore fill a set.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import {
   dynamic,
@@ -40,8 +41,8 @@ import {
   type IpFamily,
   type Rule,
 } from '../gate/rule-parts.js';
-import type { NftChain, NftSet } from '../netlink/nftables.js';
 import { NFT_META_KEY, NFT_PAYLOAD_BASE, type NftPayloadField } from '../netlink/nftables-expression.js';
+import type { NftChain, NftSet } from '../netlink/nftables.js';
 
 const PREFIX = 'clients_';
 

@@ -2,13 +2,14 @@
  * Reads the sets of `rules.ts`, and turns them into the traffic of each port since the previous reading. It has its own
  * session and thread, so that a lease renewal never waits for it.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import { dumpSetElements } from '../gate/inspection.js';
 import { IPV4, IPV6, type IpFamily } from '../gate/rule-parts.js';
 import { INET_GATE_TABLE } from '../gate/rules.js';
 import { encodeNftBatch } from '../netlink/batch.js';
-import { deleteTable, newChain, newRule, newTable, type NftTable } from '../netlink/nftables.js';
 import { NftablesSession } from '../netlink/nftables-session.js';
+import { deleteTable, newChain, newRule, newTable, type NftTable } from '../netlink/nftables.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
 import { fromDatagramKey, isOfFamily, isUdpPort, type PortKey } from './port-key.js';
 import { clientsName, COUNTERS, DATAGRAM_COUNTERS, limitTo, TIMEOUT_MS, type Counter } from './rules.js';

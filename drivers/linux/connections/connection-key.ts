@@ -1,4 +1,5 @@
 /** Defines a compact form of a TCP connection's addresses and ports, which can be used as the key of a `Map`. */
+
 import { formatIp, ipBytes } from '../../../src/core/wire/ip.js';
 
 /**

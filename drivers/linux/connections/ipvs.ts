@@ -1,4 +1,5 @@
 /** Tells whether IPVS, whose connections have no socket, balances any of the given addresses. */
+
 import { readFileSync } from 'node:fs';
 import { ipBytes } from '../../../src/core/wire/ip.js';
 

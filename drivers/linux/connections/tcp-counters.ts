@@ -1,4 +1,5 @@
 /** Tells cheaply whether any TCP connection on the host has opened or closed, so that most listings can be skipped. */
+
 import { openSync, readSync } from 'node:fs';
 
 const text = Buffer.alloc(4096);

@@ -3,10 +3,11 @@
  * an ACK that shows the sequence number it expects, and this host's kernel answers that with a valid reset (RFC 9293
  * section 3.5.1). The segments leave through a raw IP socket, so the gate drops them unless this node holds the address.
  */
+
 import { checksumAdd } from '../../../src/core/wire/checksum.js';
-import { localAddressKey, type ConnectionKey } from './connection-key.js';
-import { isTranslated, trackAsClosed } from '../netlink/conntrack.js';
 import { AF, assembleBpf, internetAddress, openSocket, SOCK, type NativeSocket } from '../native/socket.js';
+import { isTranslated, trackAsClosed } from '../netlink/conntrack.js';
+import { localAddressKey, type ConnectionKey } from './connection-key.js';
 
 const IPPROTO_TCP = 6;
 const HEADER_BYTES = 20;

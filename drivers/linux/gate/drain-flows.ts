@@ -1,4 +1,5 @@
 /** Lists the TCP flows that a drain keeps: this node's sockets, and the connections that it translates with NAT. */
+
 import type { ConnectionKey } from '../connections/connection-key.js';
 import { IP_PROTOCOL, scanTrackedFlows, type TrackedFlow, type TrackedTcpState } from '../netlink/conntrack.js';
 import { readU32 } from '../netlink/host-order.js';

@@ -1,4 +1,5 @@
 /** Finds out which addresses serve UDP, and which UDP flows were active before the relay table began to record them. */
+
 import { readdir, readFile, readlink } from 'node:fs/promises';
 import type { Ms } from '../../../src/core/base/time.js';
 import { formatIp } from '../../../src/core/wire/ip.js';

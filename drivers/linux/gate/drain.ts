@@ -3,6 +3,7 @@
  * (rule M5). It runs in the engine thread, so it handles about a thousand connections at a time, and a lease write
  * waits for at most one such step.
  */
+
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { Ms } from '../../../src/core/base/time.js';
 import type { DrainAction } from '../../../src/core/io/relay.js';

@@ -9,6 +9,7 @@
  *          ──drain-connections─▶ handled in small steps, between the writes
  *          ◀─connections-counted─
  */
+
 import type { Action } from '../../../src/core/action.js';
 import type { Ms } from '../../../src/core/base/time.js';
 import type { Input } from '../../../src/core/input.js';

@@ -7,13 +7,14 @@
  *          ◀──gate-written, gate-lost──  ◀──other programs' transactions──
  *   netlink worker ──real server addresses──▶
  */
+
 import { nextBackOffMs } from '../../../src/core/base/back-off.js';
 import type { Ms } from '../../../src/core/base/time.js';
 import type { DrainAction } from '../../../src/core/io/relay.js';
 import type { ClientRulePort } from '../clients/rule-writer.js';
-import type { GateAction, GateConfig, GateInput, FirewallGateChannel, GateConfigUpdate } from './gate-port.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
 import { ConnectionDrainer } from './drain.js';
+import type { GateAction, GateConfig, GateInput, FirewallGateChannel, GateConfigUpdate } from './gate-port.js';
 import { GateTableWriter, type GatekeeperOptions } from './gatekeeper.js';
 import { NftablesChangeWatcher } from './watch.js';
 

@@ -5,12 +5,13 @@
  * A set lookup costs as much as a hook, so these rules depend on the configuration: a rule that cannot match is left
  * out, and a comparison that the kernel evaluates inline precedes each lookup.
  */
+
 import { isLinkLocal, withoutZone } from '../../../src/core/wire/ip.js';
 import { MACVLAN_PREFIX } from '../../../src/core/wire/macvlan.js';
 import { goToCounters } from '../clients/rules.js';
 import { ipTextToBytes } from '../netlink/address-text.js';
-import type { NftChain } from '../netlink/nftables.js';
 import { NFT_META_KEY, type NftPayloadField } from '../netlink/nftables-expression.js';
+import type { NftChain } from '../netlink/nftables.js';
 import { addressKeys } from './relay-rules.js';
 import { markResetAsPassed, ofUnknownConnection } from './reset-guard.js';
 import {

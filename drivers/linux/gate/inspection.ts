@@ -1,6 +1,8 @@
 /** Compares the gate's nftables tables in the kernel with their expected contents. */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import { belongsToClientRules } from '../clients/rules.js';
+import type { NftablesSession } from '../netlink/nftables-session.js';
 import {
   decodeChain,
   decodeElements,
@@ -21,7 +23,6 @@ import {
   type NftSet,
   type NftTable,
 } from '../netlink/nftables.js';
-import type { NftablesSession } from '../netlink/nftables-session.js';
 import type { GateConfigLists } from './hook-rules.js';
 import { belongsToPacketRules } from './packet-rules.js';
 import { LEASE_ETHERTYPES, LEASE_SET } from './rule-parts.js';

@@ -3,8 +3,13 @@
  * `fence: none` or no packages. Tables left by a run with another configuration would block the current addresses
  * forever, so this removes them. The engine requests that once the old virtual IPs are off the NICs.
  */
+
 import type { GateOutcome } from '../../../src/core/input.js';
 import type { DrainAction } from '../../../src/core/io/relay.js';
+import { encodeNftBatch } from '../netlink/batch.js';
+import { NftablesSession } from '../netlink/nftables-session.js';
+import { deleteTable, type NftTable } from '../netlink/nftables.js';
+import { monotonicMs } from '../runtime/wake-timer.js';
 import {
   drainWithoutGate,
   type GateAction,
@@ -12,10 +17,6 @@ import {
   type GateInput,
   type GateConfigUpdate,
 } from './gate-port.js';
-import { encodeNftBatch } from '../netlink/batch.js';
-import { deleteTable, type NftTable } from '../netlink/nftables.js';
-import { NftablesSession } from '../netlink/nftables-session.js';
-import { monotonicMs } from '../runtime/wake-timer.js';
 import { GATE_THREAD_NAME } from './gatekeeper.js';
 import { tableExists } from './inspection.js';
 import { RELAY_TABLE } from './relay-rules.js';

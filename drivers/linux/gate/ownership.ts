@@ -3,9 +3,10 @@
  * whose owner has exited in a form that it cannot load, so a saved firewall would fail at boot. The kernel cannot change
  * the PERSIST flag of a table, so one transaction deletes the tables and creates them again.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
-import { addElements, deleteTable, type NftMessage } from '../netlink/nftables.js';
 import type { NftablesSession } from '../netlink/nftables-session.js';
+import { addElements, deleteTable, type NftMessage } from '../netlink/nftables.js';
 import type { GateConfigLists } from './hook-rules.js';
 import { dumpSetElements, readGateLease, tableExists } from './inspection.js';
 import { RELAY_TABLE } from './relay-rules.js';

@@ -2,6 +2,7 @@
  * Sends the frames of `packet-rules.ts`, and reads back what they did. Neither takes the lock of nftables transactions,
  * so these calls never block.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import { AF, openSocket, packetAddress, SO, SOCK, SOL } from '../native/socket.js';
 import { decodeMessages, encodeMessage, NetlinkError, NLM_F_REQUEST } from '../netlink/message.js';

@@ -10,10 +10,11 @@
  * transaction can add a key without a predecessor. A frame must also carry a random mark, which is not part of its
  * bytes, and which only a privileged process on this host can set.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import type { PacketTimeouts } from '../../gate-extension.js';
-import type { NftChain, NftFamily } from '../netlink/nftables.js';
 import { NFT_META_KEY, NFT_PAYLOAD_BASE } from '../netlink/nftables-expression.js';
+import type { NftChain, NftFamily } from '../netlink/nftables.js';
 import {
   dynamic,
   equal,

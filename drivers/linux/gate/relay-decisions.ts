@@ -10,6 +10,7 @@
  * UDP has its own sets, because a client may use one port for both protocols. The rules fill `kept_udp` themselves.
  * A rule stops when it cannot add to a full set, so no rule both records a flow and decides about a frame.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import type { GateRelay } from '../../../src/core/io/relay.js';
 import { NFT_META_KEY } from '../netlink/nftables-expression.js';

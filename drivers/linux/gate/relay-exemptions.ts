@@ -12,9 +12,10 @@
  *   sharing    destination   armed addresses of a drain, which the clients on this host may already use
  *   failing    source        address and port of each refused or outgoing TCP connection (`drain-progress.ts`)
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
-import type { NftChain, NftSet } from '../netlink/nftables.js';
 import { NFT_META_KEY, NFT_PAYLOAD_BASE } from '../netlink/nftables-expression.js';
+import type { NftChain, NftSet } from '../netlink/nftables.js';
 import {
   drop,
   dynamic,

@@ -3,6 +3,7 @@
  * relays a marked packet, so a packet passes between the nodes at most twice. The source MAC address cannot serve as
  * the mark, because a bond in balance-alb mode rewrites it.
  */
+
 import { NFT_PAYLOAD_BASE, type NftPayloadField } from '../netlink/nftables-expression.js';
 import { equal, IPV6, payload, type IpFamily, type Rule } from './rule-parts.js';
 

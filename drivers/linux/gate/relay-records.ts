@@ -5,6 +5,7 @@
  * finished move stay until no move uses the set. A later move of the same address must not see them, so it gets the
  * next generation of sets.
  */
+
 import type { GateRelay } from '../../../src/core/io/relay.js';
 import { flowSetsOf } from './relay-decisions.js';
 import { addressKeys, flowSetName } from './relay-rules.js';

@@ -2,9 +2,11 @@
  * Remembers which relayed moves the kernel's rules implement, and supplies the messages that a lease write needs in
  * order to change them. It shares the netlink session of `GateTableWriter`, so calls to the two must not overlap.
  */
+
 import { isDeepEqual } from '../../../src/core/base/equality.js';
 import type { GateRelay } from '../../../src/core/io/relay.js';
 import { encodeNftBatch } from '../netlink/batch.js';
+import type { NftablesSession } from '../netlink/nftables-session.js';
 import {
   addElements,
   deleteTable,
@@ -14,7 +16,6 @@ import {
   type NftMessage,
   type NftTable,
 } from '../netlink/nftables.js';
-import type { NftablesSession } from '../netlink/nftables-session.js';
 import { dumpSetElements, ruleCountsMatch, tableExists } from './inspection.js';
 import { changeRelayTable, resetOpened, writeExemptions } from './relay-changes.js';
 import { RelayRecords, type KeptConnections } from './relay-records.js';

@@ -3,6 +3,7 @@
  * only if that token still exists (rules G2, G4). The second is encoded in advance, and gets only its key and timeout
  * afterward, so the cost does not depend on the number of addresses.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import { randomBytes } from '../native/crypto.js';
 import { encodeNftBatch, type NftBatch } from '../netlink/batch.js';

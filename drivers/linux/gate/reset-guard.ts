@@ -4,7 +4,9 @@
  * reset. A table that has an owner but does not persist (Linux 5.12) survives the flush. It drops the resets that
  * `inet baton` has not passed, so the clients retransmit instead.
  */
+
 import type { GateRelay } from '../../../src/core/io/relay.js';
+import { NFT_META_KEY } from '../netlink/nftables-expression.js';
 import {
   addElements,
   deleteTable,
@@ -16,7 +18,6 @@ import {
   type NftMessage,
   type NftTable,
 } from '../netlink/nftables.js';
-import { NFT_META_KEY } from '../netlink/nftables-expression.js';
 import { addressKeys } from './relay-rules.js';
 import {
   drop,

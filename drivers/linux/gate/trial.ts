@@ -2,10 +2,11 @@
  * A program for a scratch network namespace. It reads a `GateConfig` as JSON from standard input, creates that gate,
  * writes a lease and the rules of a relayed move, and prints a `GateTrialResult` as JSON.
  */
+
 import { json } from 'node:stream/consumers';
-import type { GateConfig } from './gate-port.js';
 import { NftTransactionError } from '../netlink/batch.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
+import type { GateConfig } from './gate-port.js';
 import { GateTableWriter } from './gatekeeper.js';
 
 /** `gate` and `relays` are the reasons for a refusal, or null. */

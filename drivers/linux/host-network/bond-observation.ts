@@ -1,4 +1,5 @@
 /** Describes the bond beneath a NIC, and works out the VLAN tag with which the NIC's frames cross the bond's ports. */
+
 import type { NicObservation } from '../../../src/core/input.js';
 import type { BridgeVlanRange } from '../netlink/bridge-vlans.js';
 import type { Link } from '../netlink/link.js';

@@ -5,9 +5,10 @@
  *
  *   notifications ──▶ stale marks ──flush──▶ dumps ──▶ observations that differ from the last reported ones
  */
-import { hidesAdvertisedGateway } from '../../../src/core/io/advertised-gateway.js';
+
 import { isDeepEqual } from '../../../src/core/base/equality.js';
 import type { Address, NicObservation, Route, UnlistedAddress } from '../../../src/core/input.js';
+import { hidesAdvertisedGateway } from '../../../src/core/io/advertised-gateway.js';
 import { DAEMON_ROUTES_PER_LENGTH } from '../../../src/core/takeover/nic-config/routing-daemons.js';
 import { isLinkLocal } from '../../../src/core/wire/ip.js';
 import { isMacvlanName } from '../../../src/core/wire/macvlan.js';
@@ -31,8 +32,8 @@ import {
   NLM_F_REPLACE,
 } from '../netlink/message.js';
 import { decodeNeighbour, RTM_DELNEIGH, RTM_NEWNEIGH } from '../netlink/neighbour.js';
-import { decodeRoute, RTM_DELROUTE, RTM_NEWROUTE } from '../netlink/route.js';
 import { mayHaveDefaultRoute } from '../netlink/route-lookup.js';
+import { decodeRoute, RTM_DELROUTE, RTM_NEWROUTE } from '../netlink/route.js';
 import type { RtnetlinkSession } from '../netlink/session.js';
 import { observeBond } from './bond-observation.js';
 import { isLag, LinkTable } from './link-table.js';

@@ -1,4 +1,5 @@
 /** Indexes all links of this network namespace by ifindex and by name. Kernel notifications keep it up to date. */
+
 import type { LagPort } from '../../../src/core/input.js';
 import type { Link } from '../netlink/link.js';
 import type { InterfaceNameLookup } from '../netlink/route.js';

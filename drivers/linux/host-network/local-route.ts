@@ -3,6 +3,7 @@
  * acknowledges an address first, and adds its local route later from a work queue. On a busy host, a planned move would
  * otherwise send clients to a node that still drops their packets.
  */
+
 import type { KernelNetworkChange } from '../../../src/core/action.js';
 import type { Ms } from '../../../src/core/base/time.js';
 import { hasLocalRoute } from '../netlink/route-lookup.js';

@@ -2,12 +2,13 @@
  * Reads which multicast groups each NIC has joined, and joins groups on the host's behalf so that receivers not bound
  * to a NIC get their traffic.
  */
+
 import { readFileSync } from 'node:fs';
 import { endianness } from 'node:os';
+import { AF, openSocket, SOCK, SOL, type NativeSocket } from '../native/socket.js';
 import { ipBytesToText } from '../netlink/address-text.js';
 import { requireIpBytes } from '../netlink/address.js';
 import { writeU32 } from '../netlink/host-order.js';
-import { AF, openSocket, SOCK, SOL, type NativeSocket } from '../native/socket.js';
 
 const IP_ADD_MEMBERSHIP = 35;
 const IP_DROP_MEMBERSHIP = 36;

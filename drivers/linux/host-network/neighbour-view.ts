@@ -2,6 +2,7 @@
  * Caches the neighbor entries that are reported to the state machine: permanent entries, proxy entries, and the entries
  * for gateways and peers.
  */
+
 import type { Neighbour, Route } from '../../../src/core/input.js';
 import { requireIpBytes } from '../netlink/address.js';
 import { learnedAddressEnding, NTF_PROXY, NUD_LEARNT, NUD_PERMANENT, NUD_STALE } from '../netlink/neighbour.js';

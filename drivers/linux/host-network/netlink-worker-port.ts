@@ -4,6 +4,7 @@
  *   engine ──NetlinkWorkerAction──▶ worker      change-host, persist, observe, read-links: performed in order
  *          ◀──NetlinkWorkerInput───             started, host-observed, host-changed, joined-results, links-read
  */
+
 import type { MessagePort } from 'node:worker_threads';
 import type { Action, RunDirectoryRecord } from '../../../src/core/action.js';
 import type { Input } from '../../../src/core/input.js';

@@ -5,10 +5,11 @@
  * address that is also on a regular NIC does not count, because that is how the active node has it. Neither does one on
  * any interface in the configuration file, even a silent one, because baton itself puts addresses there.
  */
+
 import { BATON_ADDRESS_PROTOCOL } from '../../../src/core/takeover/nic-config/identity.js';
-import type { RtnetlinkSession } from '../netlink/session.js';
 import { decodeAddress, RTM_DELADDR, RTM_NEWADDR } from '../netlink/address.js';
 import type { NetlinkMessage } from '../netlink/message.js';
+import type { RtnetlinkSession } from '../netlink/session.js';
 import type { LinkTable } from './link-table.js';
 import { dumpAddresses } from './tables.js';
 

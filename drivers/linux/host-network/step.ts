@@ -2,18 +2,19 @@
  * Performs host configuration steps on the real kernel. Each step is one request, so it is atomic even if the daemon is
  * killed.
  */
+
 import type { KernelNetworkChange } from '../../../src/core/action.js';
+import type { Address } from '../../../src/core/input.js';
 import { parseMac } from '../../../src/core/wire/mac.js';
 import { MACVLAN_ALIAS_PREFIX } from '../../../src/core/wire/macvlan.js';
-import type { Address } from '../../../src/core/input.js';
 import { encodeAddress, RTM_DELADDR, RTM_NEWADDR } from '../netlink/address.js';
 import { encodeMacChange, RTM_DELLINK, RTM_NEWLINK, type Link } from '../netlink/link.js';
 import { encodeAdminState, encodeAlias, encodeLinkDeletion, encodeMacvlan } from '../netlink/macvlan.js';
 import { NetlinkError, NLM_F_APPEND, NLM_F_CREATE, NLM_F_EXCL, NLM_F_REPLACE } from '../netlink/message.js';
 import { encodeNeighbour, NTF_PROXY, NUD_PERMANENT, RTM_DELNEIGH, RTM_NEWNEIGH } from '../netlink/neighbour.js';
 import { encodeRoute, RTM_DELROUTE, RTM_NEWROUTE, type InterfaceNameLookup } from '../netlink/route.js';
-import type { MulticastMemberships } from './multicast.js';
 import type { NetlinkRequest, RtnetlinkSession } from '../netlink/session.js';
+import type { MulticastMemberships } from './multicast.js';
 import { writeSysctl } from './sysctl.js';
 import { dumpNeighbours } from './tables.js';
 

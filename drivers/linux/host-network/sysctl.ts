@@ -1,4 +1,5 @@
 /** Reads and writes the per-interface sysctls under /proc/sys/net. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { NetlinkError } from '../netlink/message.js';
 

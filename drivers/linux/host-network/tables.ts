@@ -1,6 +1,7 @@
 /** Dumps addresses, routes and neighbor entries from the kernel, grouped by NIC. */
-import { hidesAdvertisedGateway } from '../../../src/core/io/advertised-gateway.js';
+
 import type { Address, Neighbour, Route } from '../../../src/core/input.js';
+import { hidesAdvertisedGateway } from '../../../src/core/io/advertised-gateway.js';
 import { decodeAddress, encodeAddressDump, RTM_GETADDR } from '../netlink/address.js';
 import { sampleBulkRoutes } from '../netlink/bulk-routes.js';
 import { NetlinkError } from '../netlink/message.js';

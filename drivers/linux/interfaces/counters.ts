@@ -2,10 +2,11 @@
  * Reads each NIC's received and sent packet counters from sysfs files that stay open. One call covers all NICs, and it
  * does not take the rtnl lock.
  */
+
 import { closeSync, openSync } from 'node:fs';
 import type { NicCounters } from '../../../src/core/input.js';
-import type { NicRegistry } from './nics.js';
 import { readBatch } from '../native/syscalls.js';
+import type { NicRegistry } from './nics.js';
 
 /** The buffer size for one counter. A 64-bit value needs at most 20 digits and a newline. */
 const SLOT_BYTES = 24;

@@ -3,6 +3,7 @@
  * deletion, renaming and re-creation by polling, which needs no rtnl lock, because netlink events are delayed while
  * rtnl is busy.
  */
+
 import { readFileSync } from 'node:fs';
 import { INTERFACE_NAME_BYTES, readNames } from '../native/syscalls.js';
 

@@ -1,4 +1,5 @@
 /** Reads a device's speed and duplex from sysfs. The kernel takes the rtnl lock for this, and may ask the firmware. */
+
 import { readFileSync, readlinkSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { DeviceReading } from '../../../src/core/io/link-reading.js';

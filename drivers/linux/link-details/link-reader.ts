@@ -3,6 +3,7 @@
  * takes the rtnl lock for these values. It has no timer and its socket wakes nobody: all work is done during the
  * worker's periodic poll. The kernel therefore discards a flood of LLDP frames once the socket's small buffer is full.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import type { DeviceReading, LinkReading, LinksReadInput } from '../../../src/core/io/link-reading.js';
 import { ETHERTYPE_LLDP, NEAREST_BRIDGE_MAC } from '../../../src/core/wire/lldp.js';
@@ -13,8 +14,8 @@ import { decodeStats, encodeStatsRequest, RTM_GETSTATS, type LinkCounters } from
 import { decodeLink, RTM_DELLINK, RTM_NEWLINK, type Link } from '../netlink/link.js';
 import { NetlinkError, type NetlinkMessage } from '../netlink/message.js';
 import type { RtnetlinkSession } from '../netlink/session.js';
-import { PacketSocket } from '../sockets/packet-socket.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
+import { PacketSocket } from '../sockets/packet-socket.js';
 import { readLinkMode, type LinkMode } from './link-mode.js';
 import { LldpNeighbors } from './lldp-neighbors.js';
 

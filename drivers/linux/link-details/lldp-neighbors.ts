@@ -2,8 +2,9 @@
  * Remembers the switch ports that each device has heard from, for as long as their switches say. A device can hear
  * several, because many unmanaged switches forward LLDP.
  */
-import type { Ms } from '../../../src/core/base/time.js';
+
 import { isDeepEqual } from '../../../src/core/base/equality.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import type { SwitchPort } from '../../../src/core/reporting/link-status.js';
 import { decodeLldp } from '../../../src/core/wire/lldp.js';
 

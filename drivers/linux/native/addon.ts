@@ -1,4 +1,5 @@
 /** Loads the native addon, which is built from the C files in this directory. Any number of threads may load it. */
+
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';

@@ -2,6 +2,7 @@
  * The TypeScript interface of `crypto.c`. The engine and the netlink worker use it instead of `node:crypto`, so that
  * they need not load that module.
  */
+
 import { nativeAddon } from './addon.js';
 
 type Gcm = (

@@ -1,4 +1,5 @@
 /** The TypeScript interface of `disk.c`: direct I/O, block devices and file locks. */
+
 import { nativeAddon } from './addon.js';
 
 const addon = nativeAddon as {

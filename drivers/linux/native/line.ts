@@ -1,4 +1,5 @@
 /** The TypeScript interface of `line.c`: serial lines and watched descriptors. */
+
 import { nativeAddon } from './addon.js';
 
 /** An opaque handle for a watched file descriptor, which only the native addon can create or use. */

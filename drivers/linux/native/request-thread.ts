@@ -1,4 +1,5 @@
 /** The TypeScript interface of `request-thread.c`. */
+
 import { nativeAddon } from './addon.js';
 import type { NativeSocket } from './socket.js';
 

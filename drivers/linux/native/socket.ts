@@ -6,6 +6,7 @@
  * `receive`, `receiveWait` and the callback of `start`) report -errno (see `ERRNO`) and never throw for runtime
  * failures. The socket remains usable after ENETDOWN and ENOBUFS, although ENOBUFS means that messages were lost.
  */
+
 import { constants, endianness } from 'node:os';
 import type { Ms } from '../../../src/core/base/time.js';
 import { nativeAddon } from './addon.js';

@@ -1,4 +1,5 @@
 /** The TypeScript interface of `spawn.c`: starting a program without copying the daemon. */
+
 import { nativeAddon } from './addon.js';
 
 const addon = nativeAddon as {

@@ -1,4 +1,5 @@
 /** Converts addresses between the kernel's bytes and canonical text: dotted quad for IPv4, and RFC 5952 for IPv6. */
+
 import { formatIp, parseIp } from '../../../src/core/wire/ip.js';
 
 /** Formats 4 or 16 bytes as a canonical IP address. Returns null for any other length. */

@@ -2,6 +2,7 @@
  * Encodes and decodes rtnetlink address messages (RTM_NEWADDR, RTM_DELADDR, RTM_GETADDR). See
  * include/uapi/linux/if_addr.h and RFC 3549 section 3.1.2.
  */
+
 import type { Address } from '../../../src/core/input.js';
 import { ipTextToBytes, ipBytesToText } from './address-text.js';
 import { readU32, writeU32 } from './host-order.js';

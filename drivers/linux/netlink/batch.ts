@@ -2,6 +2,7 @@
  * Encodes nf_tables transactions: the messages between a begin and an end marker, which the kernel applies atomically.
  * See `nfnetlink_rcv_batch` in the kernel's net/netfilter/nfnetlink.c.
  */
+
 import { encodeMessage, NLM_F_ACK, NLM_F_REQUEST, type NetlinkError } from './message.js';
 import { encodeNfgenmsg, type NftMessage } from './nftables.js';
 

@@ -1,4 +1,5 @@
 /** Reads the VLANs of VLAN-aware bridges and their ports, as `bridge vlan show` does. See include/uapi/linux/if_bridge.h. */
+
 import { readI32, readU16 } from './host-order.js';
 import { RTM_GETLINK } from './link.js';
 import { attributeMap, attributeU32, decodeAttributes } from './message.js';

@@ -2,6 +2,7 @@
  * Recognizes bulk routes without decoding them. They are a routing daemon's routes other than default routes, of which
  * there can be millions. baton needs only a sample, which shows whether a node still has routes to its clients.
  */
+
 import { DAEMON_ROUTES_PER_LENGTH, routingDaemonOf } from '../../../src/core/takeover/nic-config/routing-daemons.js';
 import { assembleBpf, IS_LITTLE_ENDIAN, type BpfInstruction } from '../native/socket.js';
 import { attributeMap, HEADER_BYTES, readU32Attribute, type NetlinkMessage } from './message.js';

@@ -3,6 +3,7 @@
  * caller's event loop only decodes the replies, 64 KiB at a time. No request is sent on a host without entries, because
  * the kernel would load its connection tracking modules to answer it.
  */
+
 import { readFileSync } from 'node:fs';
 import { formatIp, ipBytes, ipFamily } from '../../../src/core/wire/ip.js';
 import { localAddressKey, type ConnectionKey } from '../connections/connection-key.js';

@@ -1,4 +1,5 @@
 /** Collects the kernel's replies to one netlink dump request. */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
 import {

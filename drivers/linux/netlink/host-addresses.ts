@@ -1,10 +1,11 @@
 /** Lists the IP addresses on all of the host's interfaces without blocking the calling thread. */
+
+import { monotonicMs } from '../runtime/wake-timer.js';
 import { decodeAddress, RTM_GETADDR } from './address.js';
 import { DumpCollector, throwUnlessRetryable } from './dump.js';
 import { decodeMessages, encodeMessage, NLM_F_DUMP, NLM_F_REQUEST } from './message.js';
 import { NETLINK_REPLY_TIMEOUT_MS } from './session.js';
 import { withThreadedSession } from './threaded-session.js';
-import { monotonicMs } from '../runtime/wake-timer.js';
 
 const NETLINK_ROUTE = 0;
 /** An empty struct ifaddrmsg selects every family and interface. */

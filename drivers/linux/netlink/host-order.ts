@@ -1,4 +1,5 @@
 /** Reads and writes integers in host byte order, which netlink uses for everything except addresses. */
+
 import { endianness } from 'node:os';
 
 const little = endianness() === 'LE';

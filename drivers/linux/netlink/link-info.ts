@@ -1,4 +1,5 @@
 /** Decodes the parts of IFLA_LINKINFO that describe bonds, their ports, VLANs and bridges. See include/uapi/linux/if_link.h. */
+
 import type { BondObservation } from '../../../src/core/io/bond-io.js';
 import { readU16 } from './host-order.js';
 import {

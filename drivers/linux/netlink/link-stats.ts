@@ -1,4 +1,5 @@
 /** Encodes and decodes the counters of one link (RTM_GETSTATS, since Linux 4.7). See include/uapi/linux/if_link.h. */
+
 import type { DeviceReading } from '../../../src/core/io/link-reading.js';
 import { IS_LITTLE_ENDIAN } from '../native/socket.js';
 import { writeU32 } from './host-order.js';

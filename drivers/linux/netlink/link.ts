@@ -2,6 +2,7 @@
  * Encodes and decodes rtnetlink link messages (RTM_NEWLINK, RTM_DELLINK, RTM_GETLINK). See include/uapi/linux/if_link.h
  * and RFC 3549 section 3.1.1.
  */
+
 import { macBytesToText } from './address-text.js';
 import { readI32, readU16, readU32, writeU32 } from './host-order.js';
 import { decodeLinkInfo, encodeActivePortInfo, type LinkInfo } from './link-info.js';

@@ -2,6 +2,7 @@
  * Encodes requests that create macvlans (RTM_NEWLINK with IFLA_LINKINFO) and change link settings. See
  * include/uapi/linux/if_link.h and drivers/net/macvlan.c.
  */
+
 import { writeU32 } from './host-order.js';
 import { attribute, attributeString, attributeU32, nestedAttribute } from './message.js';
 

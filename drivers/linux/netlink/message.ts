@@ -2,6 +2,7 @@
  * Encodes and decodes generic netlink headers, attributes and acknowledgments, with no knowledge of links or routes.
  * See RFC 3549 section 2.3, and the kernel's include/uapi/linux/netlink.h for later additions.
  */
+
 import { getSystemErrorMap, getSystemErrorName } from 'node:util';
 import { readI32, readU16, readU32, writeU16, writeU32 } from './host-order.js';
 

@@ -2,8 +2,9 @@
  * Receives the kernel's rtnetlink notifications about links, addresses, routes, neighbors, multicast groups and some
  * sysctls.
  */
-import { ReceiveBatch } from '../sockets/receive-batch.js';
+
 import { AF, ERRNO, netlinkAddress, openSocket, SOCK, SOL, type NativeSocket } from '../native/socket.js';
+import { ReceiveBatch } from '../sockets/receive-batch.js';
 import { setSocketBufferSize } from '../sockets/socket-buffer.js';
 import { decodeMessages, type NetlinkMessage } from './message.js';
 import { asBuffer } from './session.js';

@@ -2,6 +2,7 @@
  * Encodes and decodes rtnetlink neighbor messages (RTM_NEWNEIGH, RTM_DELNEIGH, RTM_GETNEIGH). See
  * include/uapi/linux/neighbour.h and RFC 3549 section 3.1.3.
  */
+
 import type { Neighbour } from '../../../src/core/input.js';
 import { ipBytesToText, macTextToBytes, macBytesToText } from './address-text.js';
 import { requireIpBytes, toAddressFamily, ipVersionOfFamily } from './address.js';

@@ -3,6 +3,7 @@
  * nft(8) shows with --debug=netlink. A key of several fields continues in the following registers. See the kernel's
  * include/uapi/linux/netfilter/nf_tables.h.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import { writeU32 } from './host-order.js';
 import {

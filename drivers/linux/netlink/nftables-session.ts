@@ -3,10 +3,11 @@
  * another program is changing the tables, for 220 ms or more with a large firewall. A native thread therefore sends
  * each request, and the caller's event loop keeps running.
  */
+
 import { startNetlinkRequestThread, type NetlinkRequestThread } from '../native/request-thread.js';
 import { ERRNO, type NativeSocket } from '../native/socket.js';
-import { setSocketBufferSize } from '../sockets/socket-buffer.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
+import { setSocketBufferSize } from '../sockets/socket-buffer.js';
 import { NftTransactionError, type NftBatch, type NftMessageError } from './batch.js';
 import { DumpCollector, NetlinkInterruptedError, throwUnlessRetryable } from './dump.js';
 import { readU32, writeU32 } from './host-order.js';

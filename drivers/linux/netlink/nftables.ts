@@ -2,6 +2,7 @@
  * Encodes nf_tables requests for tables, chains, rules, sets and set elements, and decodes their dumps. Unlike in
  * rtnetlink, numbers are in network byte order. See the kernel's include/uapi/linux/netfilter/{nf_tables,nfnetlink}.h.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import {
   readStringAttribute,

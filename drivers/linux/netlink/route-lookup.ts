@@ -1,4 +1,5 @@
 /** Asks the kernel's routing tables where addresses are. */
+
 import { ipBytes } from '../../../src/core/wire/ip.js';
 import { AF } from '../native/socket.js';
 import {

@@ -2,6 +2,7 @@
  * Encodes and decodes rtnetlink route messages (RTM_NEWROUTE, RTM_DELROUTE, RTM_GETROUTE). See
  * include/uapi/linux/rtnetlink.h and RFC 3549 section 3.1.4.
  */
+
 import type { NextHop, Route } from '../../../src/core/input.js';
 import { ipBytesToText } from './address-text.js';
 import { requireIpBytes, toAddressFamily, ipVersionOfFamily } from './address.js';

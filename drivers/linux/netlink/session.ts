@@ -3,10 +3,11 @@
  * blocks its thread, because the kernel does the work inside the system call, which can take 150 ms or more while
  * another task holds the rtnl lock.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
-import { ReceiveBatch } from '../sockets/receive-batch.js';
 import { AF, ERRNO, netlinkAddress, openSocket, SOCK, SOL, type NativeSocket } from '../native/socket.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
+import { ReceiveBatch } from '../sockets/receive-batch.js';
 import { DumpCollector, NetlinkInterruptedError, throwUnlessRetryable } from './dump.js';
 import {
   decodeMessages,

@@ -2,6 +2,7 @@
  * Lists and destroys TCP sockets through sock_diag(7). A native thread makes the system calls, because the kernel walks
  * its whole table of connections for each listing. The caller's event loop only decodes the replies, 64 KiB at a time.
  */
+
 import { formatIp, ipBytes } from '../../../src/core/wire/ip.js';
 import { KEY_BYTES, type ConnectionKey } from '../connections/connection-key.js';
 import { AF } from '../native/socket.js';

@@ -1,4 +1,5 @@
 /** A short-lived netlink session whose system calls are made by a native thread, so that the caller never blocks. */
+
 import { startNetlinkRequestThread } from '../native/request-thread.js';
 import { NetlinkError } from './message.js';
 import { openNetlinkSocket } from './session.js';

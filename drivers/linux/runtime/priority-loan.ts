@@ -5,6 +5,7 @@
  *
  *   engine: begin, and post the request ──▶ borrower: perform the request, and end
  */
+
 import { currentThreadId } from '../native/syscalls.js';
 import { trySetWorkerPriority } from './priority.js';
 

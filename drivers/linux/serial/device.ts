@@ -2,6 +2,7 @@
  * Opens a serial device in raw mode for this daemon's exclusive use, or throws an error that explains why it cannot be
  * used.
  */
+
 import { closeSync, constants, fstatSync, openSync, readdirSync, readFileSync } from 'node:fs';
 import { lockSerialLine, configureSerialLine } from '../native/line.js';
 

@@ -3,12 +3,13 @@
  *
  *   opening ──open──▶ up ──EIO, ENXIO, hangup──▶ opening, retried with exponential backoff
  */
+
 import { closeSync, readSync, writeSync } from 'node:fs';
 import { nextBackOffMs } from '../../../src/core/base/back-off.js';
 import type { Ms } from '../../../src/core/base/time.js';
-import type { SerialLineConfig, SerialThreadEvent } from './serial-port.js';
 import { discardSerialOutput, unwatchSerialLine, watchSerialLine, type DescriptorWatch } from '../native/line.js';
 import { SerialDeviceError, openSerialDevice } from './device.js';
+import type { SerialLineConfig, SerialThreadEvent } from './serial-port.js';
 
 const RETRY_MS: Ms = 100;
 const RETRY_MAX_MS: Ms = 2000;

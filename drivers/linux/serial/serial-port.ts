@@ -6,8 +6,9 @@
  *          ◀─serial-changed           the device is open, or the reason why it is not
  *          ◀─serial-lost───           frames that could not be written
  */
-import { encodeSerialFrame, SerialReader } from '../../../src/core/wire/serial.js';
+
 import type { Input } from '../../../src/core/input.js';
+import { encodeSerialFrame, SerialReader } from '../../../src/core/wire/serial.js';
 import type { MessageFromThread, ThreadPort, MessageToThread } from '../runtime/thread-port.js';
 
 export interface SerialFrame {

@@ -1,8 +1,9 @@
 /** The thread `baton-serial`, which reads and writes the serial line. Opening or closing the device may block for seconds. */
+
 import { parentPort, workerData } from 'node:worker_threads';
-import type { MessageFromSerialThread, SerialLineConfig, MessageToSerialThread } from './serial-port.js';
 import { setThreadName } from '../native/syscalls.js';
 import { SerialLine } from './line.js';
+import type { MessageFromSerialThread, SerialLineConfig, MessageToSerialThread } from './serial-port.js';
 
 if (parentPort) {
   const port = parentPort;

@@ -1,4 +1,5 @@
 /** The socket filters for the ports of a bond. The kernel runs them on every frame that a port receives, after it has removed the VLAN tag. */
+
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_MEMBER_POLL, ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
 import { ECHO_LAYOUT } from '../../../src/core/wire/icmp-echo.js';
 import { MEMBER_PING_ID } from '../../../src/core/wire/member-poll.js';

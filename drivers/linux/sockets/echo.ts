@@ -5,11 +5,12 @@
  * It uses baton's own socket, because the npm package raw-socket always polls on the main thread's event loop, and so
  * crashes the process at the first reply when it is used from the engine thread.
  */
+
 import { checksum } from '../../../src/core/wire/checksum.js';
 import { ipBytes, parseIp } from '../../../src/core/wire/ip.js';
 import type { NicRegistry } from '../interfaces/nics.js';
-import { ReceiveBatch } from './receive-batch.js';
 import { AF, assembleBpf, internetAddress, openSocket, SO, SOCK, SOL, type NativeSocket } from '../native/socket.js';
+import { ReceiveBatch } from './receive-batch.js';
 
 interface Protocol {
   domain: number;

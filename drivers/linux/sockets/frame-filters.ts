@@ -1,4 +1,5 @@
 /** Builds the socket filters of `FrameReceiver`, with which the kernel discards frames before they wake the daemon. */
+
 import type { RequestFilter } from '../../../src/core/takeover/announce/request-filter.js';
 import { ipBytes, ipFamily } from '../../../src/core/wire/ip.js';
 import { numberAt } from '../../../src/core/wire/octet.js';

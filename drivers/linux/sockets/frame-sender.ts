@@ -1,4 +1,5 @@
 /** Sends Ethernet frames in batches, on any NIC, through one packet socket that receives nothing. */
+
 import { writeHostDelay } from '../../../src/core/wire/link-probe.js';
 import type { NicRegistry } from '../interfaces/nics.js';
 import { AF, ERRNO, IS_LITTLE_ENDIAN, openSocket, PACKET_ADDRESS_LENGTH, SOCK } from '../native/socket.js';

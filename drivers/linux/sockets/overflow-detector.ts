@@ -1,4 +1,5 @@
 /** Detects that the kernel has dropped messages because a socket's receive buffer was full. */
+
 import { SO, SOL, type NativeSocket } from '../native/socket.js';
 
 /** The position of the drop counter in the result of SO_MEMINFO (SK_MEMINFO_DROPS in linux/sock_diag.h). */

@@ -2,12 +2,13 @@
  * Performs `receive-path-tests`. A packet socket gets a frame whatever the host's firewall and reverse path filter do
  * with it afterward. The sockets exist only during a test, because the kernel runs their filters on all IP traffic.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import { ETHERNET_HEADER_LENGTH } from '../../../src/core/wire/ethernet.js';
 import { PATH_TEST_HEAD_BYTES, PATH_TEST_IP } from '../../../src/core/wire/path-test.js';
 import type { NicRegistry } from '../interfaces/nics.js';
-import { PacketSocket } from './packet-socket.js';
 import type { BpfInstruction } from '../native/socket.js';
+import { PacketSocket } from './packet-socket.js';
 
 const BPF = { loadWord: 0x20, jumpIfEqual: 0x15, return: 0x06 };
 

@@ -1,4 +1,5 @@
 /** Asks the kernel who is at the other end of a Unix socket (SO_PEERCRED and SO_PEERGROUPS). */
+
 import type { Socket } from 'node:net';
 import { nativeAddon } from '../native/addon.js';
 

@@ -1,4 +1,5 @@
 /** Reads the messages and their metadata from the memory that `socket-io.c` receives them into. */
+
 import { IS_LITTLE_ENDIAN, type NativeSocket } from '../native/socket.js';
 
 const ADDRESS_SPACE = 32;

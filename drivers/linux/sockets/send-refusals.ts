@@ -1,4 +1,5 @@
 /** Tracks the addresses to which the host's firewall keeps refusing heartbeats. */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import { formatIp } from '../../../src/core/wire/ip.js';
 

@@ -2,6 +2,7 @@
  * Performs `sample-senders`. A socket exists only while the requests continue. Its buffer holds a few dozen frames and
  * is read only with the counters, so heavy traffic costs the daemon no more than light traffic.
  */
+
 import { readSenderAddress, SENDER_HEAD_BYTES } from '../../../src/core/wire/sender-address.js';
 import type { NicRegistry } from '../interfaces/nics.js';
 import { PACKET_TYPE, type BpfInstruction } from '../native/socket.js';

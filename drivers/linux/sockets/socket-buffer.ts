@@ -1,4 +1,5 @@
 /** Sets the size of a socket's send or receive buffer. */
+
 import { SO, SOL, type NativeSocket } from '../native/socket.js';
 
 const OPTIONS = {

@@ -2,10 +2,11 @@
  * Reads and writes the records in the run directory. They tell the next daemon start which changes this run had begun
  * and which resources it had added.
  */
+
 import { join } from 'node:path';
-import type { RunDirectoryRecord } from '../../../src/core/action.js';
 import { readRegularFileSync } from '../../../src/config/reading/bounded-file.js';
 import { replaceFileSync } from '../../../src/config/replace-file.js';
+import type { RunDirectoryRecord } from '../../../src/core/action.js';
 
 const FILES = { switch: 'switch.json', ledger: 'ledger.json', boot: 'boot.json' } as const;
 type RecordName = keyof typeof FILES;

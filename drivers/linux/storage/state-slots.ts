@@ -12,6 +12,7 @@
  * that case the whole file is distrusted (rule P2), because falling back to the previous record would amount to a disk
  * rollback.
  */
+
 import { sha256 } from '../native/crypto.js';
 
 /** The sector size. Every disk writes this many bytes atomically. */

@@ -5,9 +5,12 @@
  * one that outgrows its slot, or after a failed overwrite. That file is synced and renamed, and its directory is
  * synced. All I/O runs on libuv's thread pool, so the engine thread never waits for a disk.
  */
+
 import { closeSync, constants, fdatasyncSync, fstatSync, openSync, readFileSync } from 'node:fs';
 import { access, open, type FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
+import { assertRegularFile, READ_WITHOUT_WAITING } from '../../../src/config/reading/bounded-file.js';
+import { replaceFile, syncDirectory } from '../../../src/config/replace-file.js';
 import type { Input } from '../../../src/core/input.js';
 import { TEST_WRITE_ID } from '../../../src/core/membership/peers/disk-test.js';
 import {
@@ -17,8 +20,6 @@ import {
   type StateFileSlotPosition,
   type StateFileSlotWrite,
 } from './state-slots.js';
-import { assertRegularFile, READ_WITHOUT_WAITING } from '../../../src/config/reading/bounded-file.js';
-import { replaceFile, syncDirectory } from '../../../src/config/replace-file.js';
 
 export type StateWriteCompletedInput = Extract<Input, { kind: 'persisted' }>;
 

@@ -2,6 +2,7 @@
  * Determines whether a watchdog device really resets its node after batond hangs or dies. Other nodes rely on that
  * reset when they take over shared storage.
  */
+
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 

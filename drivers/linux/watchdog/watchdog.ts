@@ -2,9 +2,10 @@
  * Controls the kernel's watchdog device (Documentation/watchdog/watchdog-api.rst). Opening the device arms it, and it
  * stays armed if this process dies.
  */
+
 import { closeSync, constants, openSync, writeSync } from 'node:fs';
-import type { WatchdogAction } from '../../../src/core/action.js';
 import type { Cluster } from '../../../src/config/cluster.js';
+import type { WatchdogAction } from '../../../src/core/action.js';
 import type { Ms } from '../../../src/core/base/time.js';
 import { setWatchdogTimeout, watchdogSupport } from '../native/syscalls.js';
 import { monotonicMs } from '../runtime/wake-timer.js';

@@ -2,14 +2,15 @@
  * Sends a node's requests to the simulated etcd arbiter, one at a time. Each request is retransmitted, as TCP would do,
  * until it is answered or times out.
  */
+
+import type { Ms } from '../../../src/core/base/time.js';
 import type {
   ArbiterAnswer,
   ArbiterRequest,
   ArbiterRegisterResponse,
 } from '../../../src/core/membership/arbiter/arbiter-record.js';
-import type { Ms } from '../../../src/core/base/time.js';
-import { ETCD_PORT, type ArbiterCall, type ArbiterReply } from './arbiter.js';
 import type { Host } from '../host/host.js';
+import { ETCD_PORT, type ArbiterCall, type ArbiterReply } from './arbiter.js';
 
 /** The minimum TCP retransmission timeout of Linux (TCP_RTO_MIN). */
 const RETRANSMIT_MS: Ms = 200;

@@ -2,6 +2,7 @@
  * Simulates an etcd with a single key, running on a client or a node of the topology. It is a register with revisions that
  * is accessed over the network. Its data survives a restart of its process.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import type {
   ArbiterRegisterResponse,

@@ -3,14 +3,15 @@
  * that times out is abandoned, but its I/O continues. No other I/O starts until that I/O ends, even after a restart of
  * the daemon.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import type {
   ArbiterAnswer,
   ArbiterRequest,
   DiskRequest,
 } from '../../../src/core/membership/arbiter/arbiter-record.js';
-import type { ArbiterConnection } from './arbiter-calls.js';
 import type { Host } from '../host/host.js';
+import type { ArbiterConnection } from './arbiter-calls.js';
 import type { SharedDisk } from './shared-disk.js';
 
 /** The disk I/O state of one host, shared by all runs of its daemon. */

@@ -3,6 +3,8 @@
  * and then reads all others (rule A7). They are modeled as one disk, because a write counts only when it has reached
  * all of them.
  */
+
+import type { Ms } from '../../../src/core/base/time.js';
 import type {
   ArbiterFailureReason,
   ArbiterDiskBlock,
@@ -11,7 +13,6 @@ import type {
 } from '../../../src/core/membership/arbiter/arbiter-record.js';
 import { newestVersionInBlocks } from '../../../src/core/membership/arbiter/disk-arbiter.js';
 import { compareVersions, type ClusterState } from '../../../src/core/membership/replication/cluster-state.js';
-import type { Ms } from '../../../src/core/base/time.js';
 import type { Random } from '../random.js';
 import type { SimulationEnvironment } from '../wire.js';
 

@@ -3,6 +3,7 @@
  * take the server some time to answer. Unlike probes, every packet is simulated, so a client has this load only if its
  * scenario asks for it.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import { RELAY_LINGER_MS } from '../../../src/core/io/relay.js';
 import { ipFamily } from '../../../src/core/wire/ip.js';

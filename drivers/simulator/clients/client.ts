@@ -2,20 +2,21 @@
  * Simulates a client: a host with one NIC that pings, tries ports, keeps TCP connections open, sends to a multicast group, and
  * records address announcements.
  */
+
 import type { Package } from '../../../src/config/cluster.js';
 import { backOffDelayMs } from '../../../src/core/base/back-off.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import { decodeArp, isGratuitousArp } from '../../../src/core/wire/arp.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP } from '../../../src/core/wire/ethernet.js';
 import { ipFamily } from '../../../src/core/wire/ip.js';
 import { decodeNdp } from '../../../src/core/wire/ndp.js';
-import type { Ms } from '../../../src/core/base/time.js';
 import type { ObservedAnnouncement, ClientProbeReport, TcpConnectionReport } from '../../lab.js';
-import type { ClientLoad } from './client-load.js';
-import { PeriodicRequester } from './periodic-requester.js';
 import { Host } from '../host/host.js';
-import { PortClient } from './port-client.js';
 import type { Nic } from '../kernel/nic.js';
 import type { Packet, PacketTrace, SimulationEnvironment } from '../wire.js';
+import type { ClientLoad } from './client-load.js';
+import { PeriodicRequester } from './periodic-requester.js';
+import { PortClient } from './port-client.js';
 
 export const CLIENT_NIC = 'eth0';
 const PROBE_EVERY_MS: Ms = 1;

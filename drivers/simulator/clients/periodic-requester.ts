@@ -3,6 +3,7 @@
  * network. While the network does not change, later requests have the same outcome, so they are counted without being
  * traced.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import type { Timer } from '../clock.js';
 import type { Random } from '../random.js';

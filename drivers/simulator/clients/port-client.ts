@@ -1,12 +1,13 @@
 /** Simulates the requests that a client sends to the ports of the addresses that it pings. */
+
 import type { Package } from '../../../src/config/cluster.js';
 import type { Ms } from '../../../src/core/base/time.js';
 import type { ServicePort } from '../../../src/core/io/probe-io.js';
 import { ipFamily, isLinkLocal } from '../../../src/core/wire/ip.js';
-import type { Host } from '../host/host.js';
-import { clientPortsOf, packagesByAddress, serviceOnPort, type ClientPort } from './service-ports.js';
-import type { Packet, ServiceAnswer } from '../wire.js';
 import { PORT_ATTEMPT_EVERY_MS, type PortAttemptReport } from '../../lab.js';
+import type { Host } from '../host/host.js';
+import type { Packet, ServiceAnswer } from '../wire.js';
+import { clientPortsOf, packagesByAddress, serviceOnPort, type ClientPort } from './service-ports.js';
 
 export interface TriedPort extends ServicePort {
   source: string;

@@ -2,6 +2,7 @@
  * Provides the configuration files of a scenario's nodes. Most nodes have the same file, and identical files are parsed
  * only once.
  */
+
 import { stringify } from 'yaml';
 import type { Cluster } from '../../../src/config/cluster.js';
 import { parseCluster } from '../../../src/config/parse.js';

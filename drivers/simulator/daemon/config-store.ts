@@ -2,11 +2,11 @@
  * Holds the configuration files of a simulated host: the file on its disk, and the stored texts and the record in its
  * state directory.
  */
+
 import { computeConfigChange, whyChangeIsRefused } from '../../../src/config/change.js';
 import type { Cluster } from '../../../src/config/cluster.js';
 import { describeDraft, isChangedAlone } from '../../../src/config/draft.js';
 import { ClusterFileError } from '../../../src/config/problem.js';
-import type { ConfigReadResult, Draft, RunningConfig, ConfigTextId } from '../../../src/core/configured/revision.js';
 import {
   shouldOverwriteConfigFile,
   classifyConfigFileOnDisk,
@@ -16,9 +16,10 @@ import {
   withRunningConfig,
   type RevisionRecord,
 } from '../../../src/core/configured/revision-record.js';
-import type { ScenarioConfigFiles } from './cluster-files.js';
+import type { ConfigReadResult, Draft, RunningConfig, ConfigTextId } from '../../../src/core/configured/revision.js';
 import type { SimulatedStateDisk } from '../host/disk.js';
 import type { Host } from '../host/host.js';
+import type { ScenarioConfigFiles } from './cluster-files.js';
 
 export class SimulatedConfigStore {
   /** The text of the configuration file on disk. */

@@ -4,6 +4,7 @@
  * be frozen between any two steps, but a submitted transaction still completes. A plain renewal takes the same steps with
  * packets (rule G9), which can wait in a queue just as long.
  */
+
 import type { Timing } from '../../../src/config/cluster.js';
 import type { Action } from '../../../src/core/action.js';
 import type { Ms } from '../../../src/core/base/time.js';

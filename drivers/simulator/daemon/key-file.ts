@@ -2,6 +2,7 @@
  * Simulates a node's key file and the keyring that authenticates and encrypts with its keys. Keys are represented by
  * numbers.
  */
+
 import type { KeyId } from '../../../src/core/wire/crypto.js';
 import { Keyring } from '../../keyring.js';
 import { createInsecureCipher, createInsecureAuthenticator } from './plain-cipher.js';

@@ -1,4 +1,5 @@
 /** Simulates the command that generates cluster keys, for scenario runs. */
+
 import type { CommandResult } from '../../lab.js';
 import type { Daemon } from './daemon.js';
 

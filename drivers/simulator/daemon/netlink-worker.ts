@@ -2,12 +2,13 @@
  * Simulates the daemon's netlink worker, which applies kernel changes and writes run directory records one at a time,
  * each with a realistic delay.
  */
+
 import type { Action, RunDirectoryRecord, KernelNetworkChange } from '../../../src/core/action.js';
 import type { Input, KernelStepFailure } from '../../../src/core/input.js';
 import type { Host } from '../host/host.js';
 import { applySimulatedKernelChange, ERROR_TEXT, affectedNics, isAlreadyApplied } from '../kernel/kernel.js';
-import type { Random } from '../random.js';
 import type { Errno } from '../kernel/routes.js';
+import type { Random } from '../random.js';
 
 export type NetlinkWorkerAction = Extract<Action, { kind: 'change-host' | 'persist' | 'observe' }>;
 type HostChanged = Extract<Input, { kind: 'host-changed' }>;

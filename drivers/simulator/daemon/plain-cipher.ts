@@ -2,6 +2,7 @@
  * Provides a fast keyed authenticator and cipher for simulations, with no real security. The tag detects a wrong key or
  * a changed byte, counter or channel, but nothing is encrypted.
  */
+
 import { allocateFromSlab } from '../../../src/core/wire/octet.js';
 import type { KeyedCipher } from '../../cipher.js';
 

@@ -1,4 +1,5 @@
 /** Writes flight recordings of simulated daemons in batond's format, one file per daemon run. */
+
 import { closeSync, mkdirSync, openSync, writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { formatRecordingLine, type RecordedInput, type RecordingStart } from '../../../src/core/io/recording.js';

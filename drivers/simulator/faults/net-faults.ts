@@ -2,18 +2,19 @@
  * Injects faults between nodes: blocked traffic and partitions, a conflicting host that claims an address, and failures
  * of the arbiter or the serial line.
  */
-import { isDiskOnlyFault, type ArbiterFault, type SerialFault } from '../../scenario/scenario.js';
+
 import { gratuitousArpReply, gratuitousArpRequest } from '../../../src/core/wire/arp.js';
 import { ipFamily } from '../../../src/core/wire/ip.js';
 import { unsolicitedAdvertisement } from '../../../src/core/wire/ndp.js';
+import { isDiskOnlyFault, type ArbiterFault, type SerialFault } from '../../scenario/scenario.js';
 import type { Arbiter } from '../arbiter/arbiter.js';
+import type { SharedDisk } from '../arbiter/shared-disk.js';
 import type { Client } from '../clients/client.js';
 import type { Host } from '../host/host.js';
 import type { Network } from '../network/network.js';
-import { addAddressManually } from './node-faults.js';
 import type { SerialWire } from '../network/serial-wire.js';
-import type { SharedDisk } from '../arbiter/shared-disk.js';
 import type { HealFault } from '../wire.js';
+import { addAddressManually } from './node-faults.js';
 
 /** Used in place of a node name, this refers to the client host that runs the arbiter. */
 const ARBITER = 'arbiter';

@@ -1,13 +1,14 @@
 /** Injects faults into a node: its daemon, power, disk, clock or kernel tables. */
-import type { Fault } from '../../scenario/scenario.js';
-import { isRouteTo } from '../../route-text.js';
+
 import { ipFamily } from '../../../src/core/wire/ip.js';
-import { addAddress, applyIpv6Setting, deleteAddress } from '../kernel/addresses.js';
+import { isRouteTo } from '../../route-text.js';
+import type { Fault } from '../../scenario/scenario.js';
 import type { Daemon } from '../daemon/daemon.js';
 import type { Host } from '../host/host.js';
-import type { Network } from '../network/network.js';
-import { IFA_F, type Nic } from '../kernel/nic.js';
 import { powerOff } from '../host/power.js';
+import { addAddress, applyIpv6Setting, deleteAddress } from '../kernel/addresses.js';
+import { IFA_F, type Nic } from '../kernel/nic.js';
+import type { Network } from '../network/network.js';
 import type { HealFault } from '../wire.js';
 
 export type DaemonFault = Extract<

@@ -1,15 +1,16 @@
 /** Injects the faults that cut off clients or probes, while every link, daemon and local health check still works. */
+
 import { MAC_ZERO } from '../../../src/core/wire/mac.js';
 import type { ReachabilityFault } from '../../scenario/scenario.js';
 import type { Client } from '../clients/client.js';
+import { clientAddressesOf } from '../clients/service-ports.js';
 import type { Timer } from '../clock.js';
 import type { Host, PacketFilter } from '../host/host.js';
 import { NUD } from '../kernel/neighbours.js';
-import { hostNamed } from './net-faults.js';
 import type { Network } from '../network/network.js';
 import type { SimulatedRouter } from '../network/router.js';
-import { clientAddressesOf } from '../clients/service-ports.js';
 import type { HealFault, Packet } from '../wire.js';
+import { hostNamed } from './net-faults.js';
 
 const FLOOD_EVERY_MS = 50;
 

@@ -2,12 +2,13 @@
  * Simulates a device that fences nodes externally by cutting their power, their switch ports or their access to the
  * shared disks.
  */
-import type { Scenario } from '../../scenario/scenario.js';
+
 import type { Ms } from '../../../src/core/base/time.js';
-import type { Cable } from '../network/cable.js';
-import type { Bridge, Port } from '../network/bridge.js';
+import type { Scenario } from '../../scenario/scenario.js';
 import type { Daemon } from '../daemon/daemon.js';
 import { powerOff } from '../host/power.js';
+import type { Bridge, Port } from '../network/bridge.js';
+import type { Cable } from '../network/cable.js';
 import type { HealFault, SimulationEnvironment } from '../wire.js';
 
 type Plan = Scenario['topology']['fences'][string];

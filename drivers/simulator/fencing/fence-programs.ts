@@ -2,13 +2,14 @@
  * Simulates fence agents named `/lab/NAME` on every host, each of which controls the fence device of that name. The
  * last two arguments are the action and the node, as for the commands in `fenceAgents`.
  */
-import type { FenceFault } from '../../scenario/scenario.js';
+
 import type { Ms } from '../../../src/core/base/time.js';
 import type { AgentOutcome } from '../../../src/core/input.js';
 import type { AgentExitedInput, AgentChannel, FenceAgentAction, RunFenceAgentAction } from '../../agent/agent-port.js';
-import type { FenceDeviceFault } from './fence-device.js';
+import type { FenceFault } from '../../scenario/scenario.js';
 import type { Network } from '../network/network.js';
 import type { HealFault } from '../wire.js';
+import type { FenceDeviceFault } from './fence-device.js';
 
 const FOLDER = '/lab/';
 /**

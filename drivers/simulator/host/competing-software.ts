@@ -3,12 +3,13 @@
  * and routes on carrier loss, and restores them when the carrier returns. It does not configure a NIC that has no
  * carrier at startup.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import type { Address, Route } from '../../../src/core/input.js';
 import { isLinkLocal } from '../../../src/core/wire/ip.js';
 import { addAddress, deleteAddress } from '../kernel/addresses.js';
-import type { Host } from './host.js';
 import { IFA_F, type Nic } from '../kernel/nic.js';
+import type { Host } from './host.js';
 
 const STRIP_MS: Ms = 5;
 const RESTORE_MS: Ms = 20;

@@ -2,28 +2,29 @@
  * Simulates a host: its NICs and the kernel's handling of addresses, routes and neighbors. Like Linux, it answers for
  * its addresses on any NIC (the weak end system model of RFC 1122 section 3.3.4.2).
  */
+
+import type { Ms } from '../../../src/core/base/time.js';
+import { ETHERTYPE_IPV4, ETHERTYPE_IPV6, ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
 import { decodeEchoFrame, encodeEchoFrame } from '../../../src/core/wire/icmp-echo.js';
 import { multicastMacAddress, ipFamily, samePrefix, isLinkLocal } from '../../../src/core/wire/ip.js';
-import { ETHERTYPE_IPV4, ETHERTYPE_IPV6, ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
-import type { Ms } from '../../../src/core/base/time.js';
+import { readSenderAddress } from '../../../src/core/wire/sender-address.js';
 import { setNicAdminDown, setNicAdminUp } from '../kernel/addresses.js';
-import { Cable, type CableEnd } from '../network/cable.js';
 import { SimulatedFirewallGate } from '../kernel/gate.js';
-import { HostClock } from './host-clock.js';
-import { SimulatedKeeper } from './keeper.js';
 import { SimulatedBond, type BondSettings } from '../kernel/lag.js';
-import { NeighbourTable } from '../kernel/neighbours.js';
 import { Macvlan } from '../kernel/macvlan.js';
+import { NeighbourTable } from '../kernel/neighbours.js';
 import { IFA_F, Nic } from '../kernel/nic.js';
-import type { Random } from '../random.js';
 import { Routes } from '../kernel/routes.js';
-import { SimulatedCheckedServices } from './services.js';
 import { SimulatedSockets } from '../kernel/sockets.js';
 import { Sysctls } from '../kernel/sysctls.js';
-import { HOPS_MAX, type Datagram, type Frame, type Packet, type Segment, type SimulationEnvironment } from '../wire.js';
-import { SimulatedWatchdog } from './watchdog.js';
-import { readSenderAddress } from '../../../src/core/wire/sender-address.js';
 import { VlanLink } from '../kernel/vlan.js';
+import { Cable, type CableEnd } from '../network/cable.js';
+import type { Random } from '../random.js';
+import { HOPS_MAX, type Datagram, type Frame, type Packet, type Segment, type SimulationEnvironment } from '../wire.js';
+import { HostClock } from './host-clock.js';
+import { SimulatedKeeper } from './keeper.js';
+import { SimulatedCheckedServices } from './services.js';
+import { SimulatedWatchdog } from './watchdog.js';
 
 /** A rule of the host's own firewall. It returns true to drop the packet. */
 export type PacketFilter = (packet: Packet, hook: 'input' | 'output') => boolean;

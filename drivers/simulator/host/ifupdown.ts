@@ -2,13 +2,14 @@
  * Simulates `ifdown` and `ifup` of a primary interface with static addresses. Both are shell scripts, so time passes
  * between their steps, and `ifup` gives up if one of its addresses is already on the interface.
  */
+
 import type { NodeNet } from '../../../src/config/cluster.js';
 import type { Ms } from '../../../src/core/base/time.js';
 import { isLinkLocal } from '../../../src/core/wire/ip.js';
 import { addAddress, deleteAddress, setNicAdminDown, setNicAdminUp } from '../kernel/addresses.js';
-import type { Host } from './host.js';
 import { IFA_F, type Nic } from '../kernel/nic.js';
 import type { HealFault } from '../wire.js';
+import type { Host } from './host.js';
 
 const STEP_MS: Ms = 15;
 const PROTOCOL_KERNEL = 2;

@@ -4,9 +4,9 @@
  * unless a fault is injected. Only the Filesystem agent is special: it mounts its package's disk, which no signal
  * undoes.
  */
-import type { KeeperAction, RunProgramAction } from '../../../src/core/action.js';
+
 import type { PackageProgram } from '../../../src/config/cluster.js';
-import type { ProgramFault } from '../../scenario/fault.js';
+import type { KeeperAction, RunProgramAction } from '../../../src/core/action.js';
 import type { Ms } from '../../../src/core/base/time.js';
 import type { KeeperInput, ProgramRun } from '../../../src/core/input.js';
 import { OCF_EXIT_CODE } from '../../../src/core/placement/ocf.js';
@@ -14,9 +14,10 @@ import { programTimeoutMs } from '../../../src/core/placement/programs.js';
 import { hasMonitorPassed } from '../../../src/core/takeover/program/result.js';
 import { SERVICE_WATCH_MS, type ServicesVanishedInput } from '../../agent/agent-port.js';
 import { applyKeeperReport, type ProgramRecord } from '../../keeper/records.js';
+import type { ProgramFault } from '../../scenario/fault.js';
 import type { Clock } from '../clock.js';
-import type { Random } from '../random.js';
 import type { SharedDiskMountTracker } from '../fencing/storage.js';
+import type { Random } from '../random.js';
 import type { HealFault, SimulationEnvironment } from '../wire.js';
 import { ProgramUptime } from './program-uptime.js';
 

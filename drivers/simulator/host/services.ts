@@ -2,6 +2,7 @@
  * Simulates the services that the health checks of packages test on a host. A fault stops all services of a package, or
  * a single one.
  */
+
 import type { CheckTarget } from '../../../src/config/cluster.js';
 import type { Ms } from '../../../src/core/base/time.js';
 import type { Nic } from '../kernel/nic.js';

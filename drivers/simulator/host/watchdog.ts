@@ -2,6 +2,7 @@
  * Simulates the watchdog of a host. As in Linux, the death of the process that has it open counts as one last
  * keepalive.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import type { Clock } from '../clock.js';
 

@@ -2,16 +2,17 @@
  * Simulates what the kernel does when an address is added or deleted, or a NIC is set up or down (net/ipv4/devinet.c,
  * net/ipv6/addrconf.c).
  */
-import { samePrefix, isLinkLocal } from '../../../src/core/wire/ip.js';
+
 import type { Ms } from '../../../src/core/base/time.js';
 import type { Address } from '../../../src/core/input.js';
+import { samePrefix, isLinkLocal } from '../../../src/core/wire/ip.js';
 import type { HostClock } from '../host/host-clock.js';
+import type { Random } from '../random.js';
+import type { SimulationEnvironment } from '../wire.js';
 import type { NeighbourTable } from './neighbours.js';
 import { IFA_F, type Nic } from './nic.js';
 import { linkLocalFromMac } from './prefix.js';
-import type { Random } from '../random.js';
 import type { Errno, Routes } from './routes.js';
-import type { SimulationEnvironment } from '../wire.js';
 
 const SCOPE_LINK = 253;
 /** The value of IFAPROT_KERNEL_LL, which marks a link-local address that the kernel created. */

@@ -1,9 +1,10 @@
 /** Counts what clients get from each port of a host's virtual IPs, as `drivers/linux/clients` does with nftables. */
+
 import type { Package } from '../../../src/config/cluster.js';
 import type { Ms } from '../../../src/core/base/time.js';
 import type { PortReading, ProbeAction, ProbeInput, ServicePort } from '../../../src/core/io/probe-io.js';
-import type { Host } from '../host/host.js';
 import { packagesByAddress, serviceOnPort } from '../clients/service-ports.js';
+import type { Host } from '../host/host.js';
 import type { Packet } from '../wire.js';
 
 const READ_EVERY_MS: Ms = 1000;

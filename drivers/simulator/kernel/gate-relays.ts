@@ -2,6 +2,7 @@
  * Simulates the gate's rules for relayed moves, as `src/core/io/relay.ts` specifies them. This class knows nothing about
  * the lease. The gate consults it only while the lease is valid.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import { RELAY_LINGER_MS, type GateRelay } from '../../../src/core/io/relay.js';
 import type { Frame, Packet } from '../wire.js';

@@ -3,15 +3,16 @@
  * that the node holds, the lease element, and the expiring token that guards each write. Without the rules, all traffic
  * passes.
  */
-import { ETHERTYPE_ARP, ETHERTYPE_IPV6, ETHERNET_HEADER_LENGTH } from '../../../src/core/wire/ethernet.js';
-import { formatIp, readIpv4 } from '../../../src/core/wire/ip.js';
+
 import type { Ms } from '../../../src/core/base/time.js';
 import type { GateRelay } from '../../../src/core/io/relay.js';
+import { ETHERTYPE_ARP, ETHERTYPE_IPV6, ETHERNET_HEADER_LENGTH } from '../../../src/core/wire/ethernet.js';
+import { formatIp, readIpv4 } from '../../../src/core/wire/ip.js';
 import type { Timer } from '../clock.js';
-import { SimulatedRelayRules } from './gate-relays.js';
 import type { HostClock } from '../host/host-clock.js';
 import type { Random } from '../random.js';
 import type { Frame, Packet, SimulationEnvironment } from '../wire.js';
+import { SimulatedRelayRules } from './gate-relays.js';
 
 /**
  * How much longer than its timeout a set element can live, because the kernel counts in jiffies and removes expired

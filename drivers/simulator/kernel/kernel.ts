@@ -2,10 +2,11 @@
  * Applies each change that the netlink worker requests to a simulated kernel. The result is success or the errno that a
  * real kernel would return.
  */
+
 import type { KernelNetworkChange } from '../../../src/core/action.js';
 import type { Address } from '../../../src/core/input.js';
-import { addAddress, deleteAddress, renewAddress, setNicAdminDown, setNicAdminUp } from './addresses.js';
 import type { Host } from '../host/host.js';
+import { addAddress, deleteAddress, renewAddress, setNicAdminDown, setNicAdminUp } from './addresses.js';
 import { Macvlan } from './macvlan.js';
 import type { Nic } from './nic.js';
 import type { Errno } from './routes.js';

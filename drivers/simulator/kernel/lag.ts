@@ -3,14 +3,15 @@
  * traffic, and the bond announces its MAC when that port changes (Documentation/networking/bonding.rst: miimon, num_grat_arp).
  * With LACP, a hash chooses among the ports that have a carrier.
  */
-import { gratuitousArpRequest } from '../../../src/core/wire/arp.js';
-import { unsolicitedAdvertisement } from '../../../src/core/wire/ndp.js';
+
 import type { Ms } from '../../../src/core/base/time.js';
 import type { LagPort } from '../../../src/core/input.js';
+import { gratuitousArpRequest } from '../../../src/core/wire/arp.js';
+import { unsolicitedAdvertisement } from '../../../src/core/wire/ndp.js';
 import { chooseMember } from '../network/aggregate.js';
 import type { Cable, CableEnd } from '../network/cable.js';
-import { IFA_F, type LagKind, type Nic } from './nic.js';
 import { CABLE_DELAY_MS, type Frame } from '../wire.js';
+import { IFA_F, type LagKind, type Nic } from './nic.js';
 
 const MIIMON_MS: Ms = 100;
 

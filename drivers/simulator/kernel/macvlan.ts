@@ -3,9 +3,10 @@
  * broadcast frames with the lower NIC, and sends through the lower NIC's cable. It has a carrier when the lower NIC has
  * one.
  */
+
 import { isMulticastMac } from '../../../src/core/wire/mac.js';
-import { Nic, type HostAccessForNic } from './nic.js';
 import type { Frame } from '../wire.js';
+import { Nic, type HostAccessForNic } from './nic.js';
 
 export class Macvlan extends Nic {
   readonly below: Nic;

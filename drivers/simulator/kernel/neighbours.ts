@@ -2,6 +2,8 @@
  * Simulates the kernel's neighbor table (net/core/neighbour.c): the entry states, the rules for overwriting an entry,
  * and address resolution. It covers both ARP (net/ipv4/arp.c) and IPv6 neighbor discovery (net/ipv6/ndisc.c).
  */
+
+import type { Ms } from '../../../src/core/base/time.js';
 import {
   arpProbe,
   arpReply,
@@ -20,11 +22,10 @@ import {
   type NeighborAdvertisement,
   type NeighborSolicitation,
 } from '../../../src/core/wire/ndp.js';
-import type { Ms } from '../../../src/core/base/time.js';
 import type { Timer } from '../clock.js';
-import type { Nic } from './nic.js';
 import type { Random } from '../random.js';
 import type { Frame, SimulationEnvironment } from '../wire.js';
+import type { Nic } from './nic.js';
 
 /** The NUD_* neighbor states from linux/neighbour.h. */
 export const NUD = {

@@ -2,14 +2,15 @@
  * Simulates a NIC with its carrier, counters and MAC. The physical carrier changes immediately, but the kernel notices
  * the change after a delay.
  */
-import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../../src/core/wire/ethernet.js';
-import { isMulticastMac, readMac } from '../../../src/core/wire/mac.js';
+
 import type { Ms } from '../../../src/core/base/time.js';
 import type { Address, LagPort } from '../../../src/core/input.js';
+import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../../src/core/wire/ethernet.js';
+import { isMulticastMac, readMac } from '../../../src/core/wire/mac.js';
 import type { Cable, CableEnd } from '../network/cable.js';
-import type { SimulatedFirewallGate } from './gate.js';
 import { frameLength } from '../network/port-filters.js';
 import { CABLE_DELAY_MS, type Frame, type SimulationEnvironment } from '../wire.js';
+import type { SimulatedFirewallGate } from './gate.js';
 
 /** The IFA_F_* address flags from linux/if_addr.h. */
 export const IFA_F = { secondary: 0x01, nodad: 0x02, tentative: 0x40, permanent: 0x80, noprefixroute: 0x200 } as const;

@@ -1,9 +1,10 @@
 /** Describes a NIC of a simulated host as rtnetlink and procfs would show it. */
+
 import type { Address, NicObservation, Route } from '../../../src/core/input.js';
-import { ipFamily } from '../../../src/core/wire/ip.js';
 import { OBSERVED_SYSCTLS } from '../../../src/core/takeover/host/settings.js';
-import { remainingValidLifetimeSeconds } from './addresses.js';
+import { ipFamily } from '../../../src/core/wire/ip.js';
 import type { Host } from '../host/host.js';
+import { remainingValidLifetimeSeconds } from './addresses.js';
 import { Macvlan } from './macvlan.js';
 import { reportedNeighbourState } from './neighbours.js';
 import type { Nic } from './nic.js';

@@ -1,4 +1,5 @@
 /** Handles IP prefixes in the canonical text form that routes and addresses use. */
+
 import { formatIp, ipBytes, ipFamily, samePrefix } from '../../../src/core/wire/ip.js';
 
 export interface IpPrefix {

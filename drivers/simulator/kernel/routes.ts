@@ -2,6 +2,7 @@
  * Simulates the kernel's routing tables: the order of routes with the same key, the effects of REPLACE and APPEND, and
  * which routes are removed with a NIC or an address.
  */
+
 import type { NextHop, Route } from '../../../src/core/input.js';
 import { isLinkLocal } from '../../../src/core/wire/ip.js';
 import type { Nic } from './nic.js';

@@ -2,6 +2,7 @@
  * Simulates the server side of TCP connections. A socket exists only on the host that accepted the SYN, so any other
  * host answers the connection's segments with a reset. Sequence numbers and windows are not modeled.
  */
+
 import type { Packet, Segment } from '../wire.js';
 
 export class SimulatedSockets {

@@ -2,6 +2,7 @@
  * Simulates the link between a VLAN interface and the NIC or bond that it is on (net/8021q). The interface is an ordinary NIC whose
  * cable ends here, so every fault of a cable can also hit a single VLAN.
  */
+
 import type { Cable, CableEnd } from '../network/cable.js';
 import type { Frame } from '../wire.js';
 import type { Nic } from './nic.js';

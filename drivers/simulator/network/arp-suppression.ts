@@ -2,6 +2,7 @@
  * Simulates ARP and neighbor discovery suppression, as in EVPN fabrics (RFC 9161). The switch learns addresses from the
  * frames that it forwards, and answers flooded requests itself, whether or not the owner still lives.
  */
+
 import { parseAddressClaim } from '../../../src/core/takeover/announce/claim.js';
 import { arpReply, decodeArp, isGratuitousArp } from '../../../src/core/wire/arp.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../../src/core/wire/ethernet.js';

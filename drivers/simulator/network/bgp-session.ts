@@ -3,13 +3,14 @@
  * keeps advertising an address while batond hangs. An echo from the router stands for the keepalives of BGP and BFD.
  * It ignores random loss.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import { ipFamily } from '../../../src/core/wire/ip.js';
+import { PeriodicRequester } from '../clients/periodic-requester.js';
 import type { Timer } from '../clock.js';
 import type { Host } from '../host/host.js';
-import { PeriodicRequester } from '../clients/periodic-requester.js';
-import type { RouterSession, SimulatedRouter } from './router.js';
 import type { HealFault, PacketTrace } from '../wire.js';
+import type { RouterSession, SimulatedRouter } from './router.js';
 
 const ECHO_EVERY_MS: Ms = 50;
 /** The time that the routing daemon needs to establish a session once it can reach the router. */

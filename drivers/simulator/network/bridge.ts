@@ -2,14 +2,15 @@
  * Simulates a learning bridge (IEEE 802.1Q, 8.7 and 8.8). It maps each MAC to the port of its last frame, until a frame
  * arrives on another port, the port loses its carrier, or the entry ages out. Each VLAN has its own entries.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import { ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
 import { isMulticastMac } from '../../../src/core/wire/mac.js';
 import { ETCD_PORT } from '../arbiter/arbiter.js';
+import type { Frame, SimulationEnvironment } from '../wire.js';
 import { chooseMember } from './aggregate.js';
 import type { ArpSuppression } from './arp-suppression.js';
 import { Cable, type CableEnd } from './cable.js';
-import type { Frame, SimulationEnvironment } from '../wire.js';
 
 /** The MAC table aging time that IEEE 802.1Q recommends in table 8-6. */
 const AGEING_MS: Ms = 300_000;

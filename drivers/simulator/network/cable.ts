@@ -2,13 +2,14 @@
  * Simulates a cable between two endpoints. It can be cut, drop all frames in one or both directions, or lose, duplicate
  * and delay frames at random.
  */
+
+import type { Ms } from '../../../src/core/base/time.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
 import { POLL_LENGTH_MAX } from '../../../src/core/wire/poll.js';
-import type { Ms } from '../../../src/core/base/time.js';
 import { SMALL_FRAME_MAX_BYTES } from '../../scenario/fault.js';
-import { frameLength, hasForeignSource } from './port-filters.js';
 import type { Random } from '../random.js';
 import { HOPS_MAX, type Frame, type HealFault, type SimulationEnvironment } from '../wire.js';
+import { frameLength, hasForeignSource } from './port-filters.js';
 
 /** The delay of a frame that is reordered or duplicated. */
 const REORDER_DELAY_MS: { from: Ms; to: Ms } = { from: 0.05, to: 20 };

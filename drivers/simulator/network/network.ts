@@ -2,28 +2,29 @@
  * The simulated network of a topology: bridges that are joined by trunks, and the hosts and clients that are plugged
  * into them.
  */
+
 import type { Cluster, Package } from '../../../src/config/cluster.js';
+import { arbiterHosts } from '../../../src/core/configured/arbiter-location.js';
 import { floatingAddressIds } from '../../../src/core/takeover/floating/floating-address.js';
-import type { Scenario } from '../../scenario/scenario.js';
-import { splitTrunkNameIntoSwitches } from '../../scenario/scenario-layout.js';
 import { usesGate } from '../../../src/core/takeover/floating/gate-request.js';
 import { parseRoute } from '../../route-text.js';
-import { addAddress } from '../kernel/addresses.js';
-import { arbiterHosts } from '../../../src/core/configured/arbiter-location.js';
+import { splitTrunkNameIntoSwitches } from '../../scenario/scenario-layout.js';
+import type { Scenario } from '../../scenario/scenario.js';
 import { Arbiter } from '../arbiter/arbiter.js';
-import { Bridge, connectBridgesWithTrunk, formAggregate, type Port } from './bridge.js';
-import type { Cable } from './cable.js';
+import { SharedDisk } from '../arbiter/shared-disk.js';
 import { Client, CLIENT_NIC } from '../clients/client.js';
 import type { Daemon } from '../daemon/daemon.js';
 import { FenceDevice } from '../fencing/fence-device.js';
 import { Host } from '../host/host.js';
+import { addAddress } from '../kernel/addresses.js';
 import { NUD } from '../kernel/neighbours.js';
 import { IFA_F } from '../kernel/nic.js';
 import type { SimulatedProvider } from '../provider/provider.js';
+import type { SimulationEnvironment } from '../wire.js';
+import { Bridge, connectBridgesWithTrunk, formAggregate, type Port } from './bridge.js';
+import type { Cable } from './cable.js';
 import type { SimulatedRouter } from './router.js';
 import { SerialWire } from './serial-wire.js';
-import { SharedDisk } from '../arbiter/shared-disk.js';
-import type { SimulationEnvironment } from '../wire.js';
 
 export interface Network {
   sim: SimulationEnvironment;

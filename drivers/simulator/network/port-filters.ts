@@ -1,4 +1,5 @@
 /** Simulates the limits of a network that affect only some frames: filters and the MTU. */
+
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
 import { decodePathTestFrame } from '../../../src/core/wire/path-test.js';
 import type { Frame } from '../wire.js';

@@ -1,4 +1,5 @@
 /** Tracks the NIC from which each MAC address is sent. */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import type { MacLocationInterval } from '../../lab.js';
 import type { SimulationEnvironment } from '../wire.js';

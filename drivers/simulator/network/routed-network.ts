@@ -1,13 +1,14 @@
 /** Builds the router of a topology, with a BGP session for each node that is connected to it. */
+
 import type { Cluster, NodeNet } from '../../../src/config/cluster.js';
 import { ipFamily } from '../../../src/core/wire/ip.js';
 import { parseRoute } from '../../route-text.js';
 import type { Scenario } from '../../scenario/scenario.js';
-import { BgpSession } from './bgp-session.js';
 import { CLIENT_NIC } from '../clients/client.js';
-import { Host } from '../host/host.js';
-import type { Network } from './network.js';
 import { addAddressManually } from '../faults/node-faults.js';
+import { Host } from '../host/host.js';
+import { BgpSession } from './bgp-session.js';
+import type { Network } from './network.js';
 import { SimulatedRouter } from './router.js';
 
 type Topology = Scenario['topology'];

@@ -2,6 +2,7 @@
  * Simulates the router of a routed network. It forwards packets between its ports, and sends a packet for a virtual
  * IP to the node that a provider has assigned it to, or else to the node with the best BGP route.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import type { Host } from '../host/host.js';
 import type { Nic } from '../kernel/nic.js';

@@ -2,9 +2,10 @@
  * Simulates a serial line between two hosts. Bytes travel in order at the baud rate in each direction, with the same
  * framing as on a real line. The line can be cut or noisy, and an adapter can be unplugged.
  */
-import { encodeSerialFrame, SerialReader } from '../../../src/core/wire/serial.js';
+
 import type { Ms } from '../../../src/core/base/time.js';
 import type { Input } from '../../../src/core/input.js';
+import { encodeSerialFrame, SerialReader } from '../../../src/core/wire/serial.js';
 import type { Host } from '../host/host.js';
 import type { Random } from '../random.js';
 import type { SimulationEnvironment } from '../wire.js';

@@ -2,12 +2,13 @@
  * Simulates the claim and holder commands of provider addresses for one run of a daemon. A command calls the simulated
  * provider's API through the router, and keeps trying while the node cannot reach it.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import type { AgentOutcome } from '../../../src/core/input.js';
 import type { AgentChannel, AgentExitedInput, FenceAgentAction, RunFenceAgentAction } from '../../agent/agent-port.js';
 import type { Host } from '../host/host.js';
-import type { SimulatedProvider } from './provider.js';
 import type { SimulatedRouter } from '../network/router.js';
+import type { SimulatedProvider } from './provider.js';
 
 /** The initial TCP retransmission timeout (RFC 6298 section 2.1). */
 const RETRANSMIT_MS: Ms = 1000;

@@ -1,4 +1,5 @@
 /** Connects the simulated provider to the network, and tracks the provider addresses that are on no node's NIC. */
+
 import type { Cluster } from '../../../src/config/cluster.js';
 import type { Node } from '../../../src/core/node.js';
 import { floatingAddressStrings } from '../../../src/core/takeover/floating/floating-address.js';

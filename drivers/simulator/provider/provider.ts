@@ -2,6 +2,7 @@
  * Simulates a hosting provider that assigns addresses to servers. Its API accepts a claim first, and the claim takes
  * effect later, whatever has happened to the node that sent it.
  */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import { RATE_LIMITED_EXIT_CODE } from '../../../src/core/io/provider-command.js';
 import type { ProviderFault } from '../../scenario/scenario.js';

@@ -1,13 +1,13 @@
-import { Flags } from '@oclif/core';
 import { availableParallelism } from 'node:os';
+import { Flags } from '@oclif/core';
 import { parseDuration } from '../../config/values/duration.js';
+import { colorizerFor } from '../../render/text/colors.js';
 import type { AcceptanceCriteria, JudgedAudit } from '../../simulation/what-if/acceptance/verdict.js';
 import { CommandFailure, EXIT } from '../command.js';
-import { checkWritable, writeHtmlPage, writeTextFile } from '../report-files.js';
-import { auditText, verdictText } from '../output/audit-text.js';
-import { colorizerFor } from '../../render/text/colors.js';
-import { SimulationProgress } from '../simulation-progress.js';
 import { FaultAnalysisCommand } from '../fault-analysis-command.js';
+import { auditText, verdictText } from '../output/audit-text.js';
+import { checkWritable, writeHtmlPage, writeTextFile } from '../report-files.js';
+import { SimulationProgress } from '../simulation-progress.js';
 
 export default class Audit extends FaultAnalysisCommand {
   static override summary =

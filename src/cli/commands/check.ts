@@ -2,14 +2,14 @@ import { Args, Flags } from '@oclif/core';
 import { readClusterFile } from '../../config/parse.js';
 import { formatConfigProblem, isErrorForCheck } from '../../config/problem.js';
 import { checkWorldReadableSecrets } from '../../config/redaction/secrets.js';
-import { checkClusterPrerequisites } from '../cluster-check.js';
-import { BatonCommand, EXIT } from '../command.js';
 import { allHostFindings, type HostCheckResult } from '../../host/host-check-result.js';
-import { fenceSetupText } from '../output/fence-text.js';
-import { colorizerFor } from '../../render/text/colors.js';
-import { pluralize } from '../../render/text/words.js';
 import { findOwnNode } from '../../host/own-node.js';
 import { checkRouteSyntax } from '../../host/programs/route-syntax.js';
+import { colorizerFor } from '../../render/text/colors.js';
+import { pluralize } from '../../render/text/words.js';
+import { checkClusterPrerequisites } from '../cluster-check.js';
+import { BatonCommand, EXIT } from '../command.js';
+import { fenceSetupText } from '../output/fence-text.js';
 
 export interface CheckCommandResult extends HostCheckResult {
   file: string;

@@ -1,15 +1,15 @@
 import { Flags } from '@oclif/core';
 import { readClusterKeys } from '../../config/key.js';
 import { readClusterFile } from '../../config/parse.js';
+import { shellWord } from '../../config/shell-quote.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { findOwnNode } from '../../host/own-node.js';
 import { BatonCommand, CommandFailure } from '../command.js';
 import { planHandBack } from '../cutover/back.js';
 import { type CutoverPlan, readStatus } from '../cutover/context.js';
 import { planCutover } from '../cutover/forward.js';
-import { runInterruptible } from '../interruption.js';
-import { shellWord } from '../../config/shell-quote.js';
 import { inspectKeepalived } from '../cutover/keepalived.js';
+import { runInterruptible } from '../interruption.js';
 
 interface CutoverResult {
   summary: string;

@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core';
+import { colorizerFor } from '../../render/text/colors.js';
 import type { ScenarioReport } from '../../simulation/report.js';
 import { BatonCommand, EXIT } from '../command.js';
-import { checkWritable, HTML_FLAG_DESCRIPTION, writeHtmlReports } from '../report-files.js';
 import { runInterruptible } from '../interruption.js';
-import { colorizerFor } from '../../render/text/colors.js';
+import { checkWritable, HTML_FLAG_DESCRIPTION, writeHtmlReports } from '../report-files.js';
 
 export default class Demo extends BatonCommand {
   static override summary = 'Watch a demo cluster recover from cable, link, daemon and server failures';

@@ -1,10 +1,10 @@
-import { Flags } from '@oclif/core';
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { Flags } from '@oclif/core';
 import { parseCluster } from '../../config/parse.js';
-import { DEFAULT_PATHS } from '../../host/default-paths.js';
 import { shellWord } from '../../config/shell-quote.js';
 import { parseAddress } from '../../config/values/address.js';
+import { DEFAULT_PATHS } from '../../host/default-paths.js';
 import { findPauseCause } from '../../host/pause-cause.js';
 import { CommandFailure, EXIT } from '../command.js';
 import {

@@ -1,26 +1,26 @@
 import { Flags } from '@oclif/core';
 import { Control, isOnlyTieBreaker, NoDaemon, Unresponsive } from '../../client/control.js';
+import { checkWorldReadableSecrets } from '../../config/redaction/secrets.js';
+import { shellWord } from '../../config/shell-quote.js';
 import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import { readFileOrStoredCluster } from '../../daemon/revisions/active-cluster.js';
-import { serviceStates, servicesSummary } from '../../render/alarm/service-state.js';
+import { DEFAULT_PATHS } from '../../host/default-paths.js';
 import { findOwnNode } from '../../host/own-node.js';
-import { checkWorldReadableSecrets } from '../../config/redaction/secrets.js';
+import { checkFilePermissions } from '../../host/trust/unsafe-files.js';
+import { serviceStates, servicesSummary } from '../../render/alarm/service-state.js';
+import { colorizerFor } from '../../render/text/colors.js';
 import { BatonCommand, EXIT } from '../command.js';
-import type { Diagnosis } from '../doctor/diagnosis.js';
-import { collectHostFacts } from '../doctor/host-facts.js';
 import { diagnoseHost } from '../doctor/diagnose.js';
+import type { Diagnosis } from '../doctor/diagnosis.js';
+import { diagnoseHiddenProcesses } from '../doctor/hidden-processes.js';
+import { collectHostFacts } from '../doctor/host-facts.js';
+import { diagnoseRenewal } from '../doctor/lease-renewal.js';
 import { GENEROUS_TIMEOUT } from '../doctor/node-timeout.js';
 import { diagnoseNodeVersion } from '../doctor/node-version.js';
-import { diagnoseRenewal } from '../doctor/lease-renewal.js';
 import { diagnoseSwap } from '../doctor/swap.js';
-import { ProgressLine } from '../progress-line.js';
-import { colorizerFor } from '../../render/text/colors.js';
-import { checkFilePermissions } from '../../host/trust/unsafe-files.js';
-import { shellWord } from '../../config/shell-quote.js';
-import { DEFAULT_PATHS } from '../../host/default-paths.js';
 import { diagnoseTieBreakerHost } from '../doctor/tie-breaker-host.js';
+import { ProgressLine } from '../progress-line.js';
 import { unusualStartAdvice } from '../setup/start-advice.js';
-import { diagnoseHiddenProcesses } from '../doctor/hidden-processes.js';
 
 export default class Doctor extends BatonCommand {
   static override summary = 'Diagnose problems on this host and suggest fixes';

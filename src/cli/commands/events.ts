@@ -1,14 +1,14 @@
 import { Flags } from '@oclif/core';
-import type { JournalLine } from '../../core/reporting/daemon-status.js';
-import { toTerminalSafeJson } from '../../config/reading/characters.js';
 import { unknownNameMessage } from '../../config/problem.js';
+import { toTerminalSafeJson } from '../../config/reading/characters.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
+import { isDetailEvent } from '../../render/events/verbosity.js';
+import { colorizerFor } from '../../render/text/colors.js';
+import { eventText } from '../../render/text/events-text.js';
 import { BatonCommand, EXIT, CommandFailure } from '../command.js';
 import { matchesFilter } from '../event-filter.js';
-import { parseSinceFlag } from '../since-flag.js';
 import { exitWhenStdoutCloses } from '../interruption.js';
-import { isDetailEvent } from '../../render/events/verbosity.js';
-import { eventText } from '../../render/text/events-text.js';
-import { colorizerFor } from '../../render/text/colors.js';
+import { parseSinceFlag } from '../since-flag.js';
 import { printLines } from '../terminal.js';
 
 export default class Events extends BatonCommand {

@@ -1,15 +1,15 @@
-import { Args, Flags } from '@oclif/core';
 import { existsSync } from 'node:fs';
+import { Args, Flags } from '@oclif/core';
 import { parseCluster, readClusterFile } from '../../config/parse.js';
-import { withNoteOnAddingNicsByHand, type ConfigDraft } from '../setup/draft.js';
-import { withoutGeneratedTiming } from '../setup/pause-tolerance.js';
-import { importKeepalived } from '../setup/keepalived/import.js';
-import { KeepalivedError } from '../setup/keepalived/statement.js';
-import type { ImportAnswer } from '../setup/keepalived/answers.js';
-import { ProgressLine } from '../progress-line.js';
+import { escapeControlCharacters } from '../../config/reading/characters.js';
 import { EXIT, CommandFailure } from '../command.js';
 import { GenerateConfigCommand, nodeFlag, type GeneratedConfigResult } from '../generate-config-command.js';
-import { escapeControlCharacters } from '../../config/reading/characters.js';
+import { ProgressLine } from '../progress-line.js';
+import { withNoteOnAddingNicsByHand, type ConfigDraft } from '../setup/draft.js';
+import type { ImportAnswer } from '../setup/keepalived/answers.js';
+import { importKeepalived } from '../setup/keepalived/import.js';
+import { KeepalivedError } from '../setup/keepalived/statement.js';
+import { withoutGeneratedTiming } from '../setup/pause-tolerance.js';
 
 export default class Import extends GenerateConfigCommand {
   static override summary = 'Convert a keepalived configuration into baton packages';

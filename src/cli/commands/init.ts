@@ -1,18 +1,18 @@
-import { Args, Errors, Flags, type Interfaces } from '@oclif/core';
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import { Args, Errors, Flags, type Interfaces } from '@oclif/core';
 import { runBatonCommand } from '../../companion/console/child-command.js';
 import type { Cluster } from '../../config/cluster.js';
-import { warnAboutArpInspection } from '../../config/rules/warnings.js';
 import { writeNewKeyFile } from '../../config/key.js';
 import { parseCluster, readClusterText } from '../../config/parse.js';
 import { replaceFileSync } from '../../config/replace-file.js';
+import { warnAboutArpInspection } from '../../config/rules/warnings.js';
 import { isHostPrefix, subnetCidr } from '../../config/values/address.js';
 import { hasStandby } from '../../core/takeover/host/involvement.js';
 import { isLinkLocal } from '../../core/wire/ip.js';
 import { listDefaultGateways, type DefaultGateway } from '../../host/host.js';
+import { findPauseCause } from '../../host/pause-cause.js';
 import { joinWithAnd } from '../../render/text/words.js';
-import { newClusterName } from '../setup/cluster-name.js';
 import { CommandFailure, EXIT } from '../command.js';
 import { readStatus } from '../cutover/context.js';
 import {
@@ -23,6 +23,7 @@ import {
   type SetupResult,
 } from '../generate-config-command.js';
 import { assertChecksAreLocal, CHECK_FORMS, parseCheckFlag } from '../setup/check-flag.js';
+import { newClusterName } from '../setup/cluster-name.js';
 import { allNotes, type ConfigDraft } from '../setup/draft.js';
 import {
   adviseOnRoutes,
@@ -42,12 +43,12 @@ import {
   withChecks,
 } from '../setup/init-draft.js';
 import { findOtherAddresses, findOtherName, findOtherWatchedNics, type InitRequest } from '../setup/init-request.js';
+import { localNodeOf, pathArguments, startDaemon, type LocalNode } from '../setup/local-daemon.js';
 import { notesOnMonitorNode } from '../setup/monitor-advice.js';
 import { extendMonitor } from '../setup/monitor-extension.js';
 import { forMonitor, type NamedNet } from '../setup/monitor-nets.js';
-import { localNodeOf, pathArguments, startDaemon, type LocalNode } from '../setup/local-daemon.js';
+import { chosenInterfaces, refuseInterfaceAsAddress } from '../setup/named-interfaces.js';
 import { chooseNetworks, findNetOfAddress, formatPrefix } from '../setup/network-choice.js';
-import { findPauseCause } from '../../host/pause-cause.js';
 import {
   assertHostIsReady,
   assertNoEarlierCluster,
@@ -59,7 +60,6 @@ import { waitForStatus, waitUntilSettled } from '../setup/protection.js';
 import { withoutSilentGateways } from '../setup/silent-gateways.js';
 import { isKeepalivedRunning } from '../setup/start-advice.js';
 import { allOrNothing, isPathTaken, type UndoList } from '../setup/undo.js';
-import { chosenInterfaces, refuseInterfaceAsAddress } from '../setup/named-interfaces.js';
 
 type InitFlags = Interfaces.InferredFlags<typeof Init.flags & typeof Init.baseFlags>;
 

@@ -1,15 +1,15 @@
-import { Flags } from '@oclif/core';
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { Flags } from '@oclif/core';
 import { addRotationKey, dropOldKey, keyId, readClusterKeys, writeNewKeyFile } from '../../config/key.js';
+import { configuredArbiter } from '../../config/model/arbiter.js';
 import { readClusterFile } from '../../config/parse.js';
+import { shellWord } from '../../config/shell-quote.js';
+import { JOIN_COMMAND } from '../../config/tie-breaker-credentials.js';
+import type { ClusterKeysStatus } from '../../core/status.js';
 import { checkArbiterDisks } from '../../host/quorum/disk-readiness.js';
 import { prepareTieBreakerForNewKey } from '../../host/quorum/tie-breaker-readiness.js';
-import { configuredArbiter } from '../../config/model/arbiter.js';
-import type { ClusterKeysStatus } from '../../core/status.js';
 import { BatonCommand, CommandFailure } from '../command.js';
-import { JOIN_COMMAND } from '../../config/tie-breaker-credentials.js';
-import { shellWord } from '../../config/shell-quote.js';
 
 const DEFAULT_KEY_PATH = '/etc/baton/cluster.key';
 

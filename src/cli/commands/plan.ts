@@ -1,12 +1,12 @@
 import { Args } from '@oclif/core';
 import { formatConfigProblem } from '../../config/problem.js';
+import { colorizerFor } from '../../render/text/colors.js';
 import { applyConfigFlags } from '../apply-config-command.js';
 import { BatonCommand, EXIT } from '../command.js';
-import { colorizerFor } from '../../render/text/colors.js';
 import { changePlanText } from '../output/plan-text.js';
 import { planConfigChange, whyConfigPlanIsBlocked, type ConfigChangePlan } from '../plan.js';
-import { readClusterFileToApply } from '../trusted-file.js';
 import { SimulationProgress } from '../simulation-progress.js';
+import { readClusterFileToApply } from '../trusted-file.js';
 
 export default class Plan extends BatonCommand {
   static override summary = 'Preview the effect of applying a configuration file';

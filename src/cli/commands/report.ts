@@ -1,16 +1,16 @@
 import { Args, Flags } from '@oclif/core';
 import { NoDaemon } from '../../client/control.js';
-import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
-import { parseDurationWithDays } from '../../config/values/duration.js';
 import { unknownNameMessage } from '../../config/problem.js';
+import { readFailureReason } from '../../config/reading/bounded-file.js';
+import { parseDurationWithDays } from '../../config/values/duration.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
+import { colorizerFor } from '../../render/text/colors.js';
 import { computeReport } from '../../uptime/compute-report.js';
 import type { AvailabilityReport as AvailabilityReportData } from '../../uptime/report.js';
 import { formatReport } from '../../uptime/text.js';
 import { isUptimeLogCurrent, readUptimeLog } from '../../uptime/uptime-file.js';
 import { BatonCommand, EXIT, CommandFailure } from '../command.js';
 import { writeHtmlPage } from '../report-files.js';
-import { colorizerFor } from '../../render/text/colors.js';
-import { readFailureReason } from '../../config/reading/bounded-file.js';
 
 const ROWS_SHOWN = 10;
 

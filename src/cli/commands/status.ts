@@ -1,11 +1,11 @@
 import { Flags } from '@oclif/core';
 import { NotRunning } from '../../client/control.js';
+import { diagnose } from '../../render/diagnosis/diagnose.js';
+import { buildStatusDocument, type StatusDocument } from '../../render/status-document.js';
+import { colorizerFor } from '../../render/text/colors.js';
 import { BatonCommand, EXIT } from '../command.js';
 import { checkAsPlugin, formatPluginResult } from '../monitoring-plugin.js';
-import { colorizerFor } from '../../render/text/colors.js';
-import { diagnose } from '../../render/diagnosis/diagnose.js';
 import { checkText } from '../output/problem-text.js';
-import { buildStatusDocument, type StatusDocument } from '../../render/status-document.js';
 import { statusText } from '../output/status-text.js';
 import { terminalSize } from '../terminal.js';
 import { watchScreen } from '../watch.js';

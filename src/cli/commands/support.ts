@@ -1,10 +1,10 @@
 import { Flags } from '@oclif/core';
-import { writeSupportArchive, type SupportArchiveManifest } from '../support/archive.js';
-import { BatonCommand, CommandFailure } from '../command.js';
-import { runInterruptible } from '../interruption.js';
 import { colorizerFor } from '../../render/text/colors.js';
 import { pluralize } from '../../render/text/words.js';
+import { BatonCommand, CommandFailure } from '../command.js';
+import { runInterruptible } from '../interruption.js';
 import { ProgressLine } from '../progress-line.js';
+import { writeSupportArchive, type SupportArchiveManifest } from '../support/archive.js';
 
 const UNWRITABLE: Readonly<Record<string, string>> = {
   EEXIST: 'the file already exists',

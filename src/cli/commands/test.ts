@@ -1,11 +1,17 @@
 import { Flags } from '@oclif/core';
 import { NoDaemon, type Control } from '../../client/control.js';
+import { measureConnectivity } from '../../client/full-polling.js';
 import type { Cluster } from '../../config/cluster.js';
 import { unknownNameMessage } from '../../config/problem.js';
+import type { HeartbeatPathStatus } from '../../core/status.js';
 import { testFencing, type FenceTestResult } from '../../daemon/fence-test.js';
 import { listHostNics } from '../../host/host.js';
 import { findOwnNode } from '../../host/own-node.js';
-import type { HeartbeatPathStatus } from '../../core/status.js';
+import { heartbeatPathTable } from '../../render/text/cluster-text.js';
+import { colorizerFor } from '../../render/text/colors.js';
+import { hasFault, type NetworkConnectivity } from '../../render/text/connectivity.js';
+import { connectivityText } from '../../render/text/matrix-text.js';
+import { formatTable } from '../../render/text/table.js';
 import { BatonCommand, EXIT, CommandFailure } from '../command.js';
 import {
   planPingTests,
@@ -16,14 +22,8 @@ import {
   type PingTest,
   type PingTestOptions,
 } from '../echo/ping-tests.js';
-import { readConfigOrAskDaemon } from '../readable-config.js';
-import { measureConnectivity } from '../../client/full-polling.js';
-import { heartbeatPathTable } from '../../render/text/cluster-text.js';
 import { pingTestText } from '../output/ping-test-text.js';
-import { hasFault, type NetworkConnectivity } from '../../render/text/connectivity.js';
-import { connectivityText } from '../../render/text/matrix-text.js';
-import { colorizerFor } from '../../render/text/colors.js';
-import { formatTable } from '../../render/text/table.js';
+import { readConfigOrAskDaemon } from '../readable-config.js';
 import { requireTrustedCommands } from '../trusted-file.js';
 
 interface TestResult {

@@ -1,15 +1,15 @@
 import { Flags } from '@oclif/core';
-import type { TimedFault } from '../../simulation/what-if/user-faults.js';
-import type { FaultImpactPrediction } from '../../simulation/what-if/prediction.js';
 import { duration, parseFault, splitFaultLine } from '../../../drivers/scenario/scenario.js';
-import { EXIT, CommandFailure } from '../command.js';
-import { checkWritable, writeHtmlReports } from '../report-files.js';
 import { colorizerFor } from '../../render/text/colors.js';
-import { formatWhatIfPrediction } from '../output/prediction-text.js';
-import { SimulationProgress } from '../simulation-progress.js';
-import { FaultAnalysisCommand } from '../fault-analysis-command.js';
 import { splitNodeAndNic } from '../../render/text/subject.js';
+import type { FaultImpactPrediction } from '../../simulation/what-if/prediction.js';
 import type { WhatIfSituation } from '../../simulation/what-if/situation.js';
+import type { TimedFault } from '../../simulation/what-if/user-faults.js';
+import { EXIT, CommandFailure } from '../command.js';
+import { FaultAnalysisCommand } from '../fault-analysis-command.js';
+import { formatWhatIfPrediction } from '../output/prediction-text.js';
+import { checkWritable, writeHtmlReports } from '../report-files.js';
+import { SimulationProgress } from '../simulation-progress.js';
 
 export default class WhatIf extends FaultAnalysisCommand {
   static override summary = 'Predict what would happen to the cluster after one or more faults';

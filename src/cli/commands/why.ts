@@ -1,20 +1,18 @@
 import { Args, Flags } from '@oclif/core';
-import type { Avoidance } from '../../core/base/avoidance.js';
-import { avoidancesOf, avoidanceText } from '../../render/text/avoided-text.js';
 import { unknownNameMessage } from '../../config/problem.js';
+import type { Avoidance } from '../../core/base/avoidance.js';
 import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import type { DecisionExplanation, PackageStatus } from '../../core/status.js';
-import { BatonCommand, EXIT, CommandFailure } from '../command.js';
-import { arbiterText, packageDetailText, peerDetailText } from '../../render/text/cluster-text.js';
 import { isDecisionShown, statesItsCause } from '../../render/events/decision.js';
 import { isDetailEvent } from '../../render/events/verbosity.js';
+import { networkNames } from '../../render/host-nics.js';
+import { isoTimeConverter } from '../../render/status-document.js';
+import { avoidancesOf, avoidanceText } from '../../render/text/avoided-text.js';
+import { arbiterText, packageDetailText, peerDetailText } from '../../render/text/cluster-text.js';
+import { colorizerFor } from '../../render/text/colors.js';
 import { decisionText, eventText } from '../../render/text/events-text.js';
 import { nicDetailText, peerNicDetailText, portDetailText } from '../../render/text/links-text.js';
 import { networkDetailText } from '../../render/text/network-text.js';
-import { networkNames } from '../../render/host-nics.js';
-import { isoTimeConverter } from '../../render/status-document.js';
-import { colorizerFor } from '../../render/text/colors.js';
-import { formatTimeSpan } from '../../render/text/words.js';
 import {
   eventsAboutSubject,
   findBondPort,
@@ -22,6 +20,8 @@ import {
   resolveOwnNicName,
   resolveVirtualIpToPackageName,
 } from '../../render/text/subject.js';
+import { formatTimeSpan } from '../../render/text/words.js';
+import { BatonCommand, EXIT, CommandFailure } from '../command.js';
 import { describeMissingArbiter, normalizeSubject } from '../why-subject.js';
 
 /**

@@ -3,6 +3,7 @@
  * addresses when it starts, and adds them only when it has become master seconds later. Meanwhile the addresses are on
  * `lo`, which keeps their connections alive, and this process answers ARP requests and neighbor solicitations for them.
  */
+
 import { type BridgedAddress, startAddressResponder } from '../../host/network/address-responder.js';
 import { run, succeeds } from './system.js';
 

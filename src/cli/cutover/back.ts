@@ -2,16 +2,17 @@
  * Plans the return of this node from baton to keepalived. batond exits as for a restart, which removes no
  * address, and node locks keep the other nodes from taking the addresses.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
-import { addressIdOn } from '../../core/takeover/floating/floating-interfaces.js';
-import { readGatedAddresses, removeGateTables } from '../../host/network/host-gate.js';
 import type { NodeStatus } from '../../core/status.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
+import { addressIdOn } from '../../core/takeover/floating/floating-interfaces.js';
 import { isMacvlanName } from '../../core/wire/macvlan.js';
 import { whileHandingBack } from '../../daemon/hooks/keepalived-handover.js';
 import { type HostNic, listHostNics } from '../../host/host.js';
 import { keepalivedConfigHas, longestTimeToMasterMs } from '../../host/keepalived-processes.js';
 import { formatHostAddress } from '../../host/network/address-removal.js';
+import { readGatedAddresses, removeGateTables } from '../../host/network/host-gate.js';
 import { isAddedOutsideBaton, RELEASED_LIFETIME_S, findHostVirtualIp } from '../../host/network/inherited-addresses.js';
 import { CommandFailure } from '../command.js';
 import { type BridgedAddress, whileBridged } from './address-bridge.js';

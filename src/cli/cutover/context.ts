@@ -1,4 +1,5 @@
 /** Defines the options, the numbered steps and the access to batond that both directions of a cutover use. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Control, NoDaemon, Unresponsive } from '../../client/control.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';

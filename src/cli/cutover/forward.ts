@@ -2,6 +2,7 @@
  * Plans the cutover of this node from keepalived to baton. batond leaves the addresses that keepalived serves alone until
  * they get a lifetime, and then adopts them in place (core/takeover/floating/first-claim.ts).
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { routeOfResource } from '../../config/host-commands.js';
 import type { NodeStatus } from '../../core/status.js';

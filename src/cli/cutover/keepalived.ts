@@ -1,4 +1,5 @@
 /** Ends, disables and starts keepalived for a cutover. */
+
 import { existsSync } from 'node:fs';
 import type { Cluster } from '../../config/cluster.js';
 import { parseAddress } from '../../config/values/address.js';

@@ -2,6 +2,7 @@
  * Defines the two node locks through which the cutover commands of different nodes cooperate. A master that is ready to
  * cut over locks itself for a limited time. A node that hands back locks the others indefinitely.
  */
+
 import { CUTOVER_LOCK_OWNER as owner, type OperatorRequest } from '../../core/request.js';
 import type { LockStatus, NodeStatus } from '../../core/status.js';
 

@@ -4,6 +4,7 @@
  *
  *   start with a copy of the configuration that has no notify scripts ──master──▶ the copy includes the original ──▶ reload
  */
+
 import { mkdirSync, rmSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { replaceFile } from '../../config/replace-file.js';

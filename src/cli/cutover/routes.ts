@@ -1,4 +1,5 @@
 /** Replaces keepalived's routes with those of the packages. They would otherwise stay behind when a package moves. */
+
 import { IPV6_DEFAULT_METRIC } from '../../config/host-commands.js';
 import { parseRoute } from '../../config/values/route.js';
 import { PACKAGE_ROUTE_PROTOCOL } from '../../core/input.js';

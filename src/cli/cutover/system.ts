@@ -1,4 +1,5 @@
 /** Runs the system programs that a cutover needs, and waits for conditions. */
+
 import { existsSync, mkdirSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,4 +1,5 @@
 /** Compares `bondPorts` with this host's bonds, and names the backup ports that cannot be tested. */
+
 import { bridgedNetConfig, bridgedNetName } from '../../core/health/poller/bridged.js';
 import { assessSteering, describeObstacle, STEERING_BENEFIT } from '../../host/network/bond-steering.js';
 import { portsOfNode } from '../../render/bond-ports.js';

@@ -2,6 +2,7 @@
  * Diagnoses programs on this host that would conflict with baton over its NICs, each with an exact fix. The functions
  * are pure.
  */
+
 import { resolveAltname } from '../../host/network/altnames.js';
 import type { Diagnosis } from './diagnosis.js';
 import { configuredNics, type HostFacts, type HostProcess } from './host-facts.js';

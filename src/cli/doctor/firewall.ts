@@ -2,9 +2,10 @@
  * Diagnoses firewall files that contain a saved copy of baton's own nftables tables, which no file may restore. The
  * functions are pure.
  */
+
+import { shellWord } from '../../config/shell-quote.js';
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';
-import { shellWord } from '../../config/shell-quote.js';
 
 /**
  * Returns an error for each such file. It loads at boot, but while batond runs, it owns the tables, so the kernel

@@ -1,6 +1,7 @@
 /** Reports that batond cannot see other processes. Only batond can tell, because the doctor runs outside its sandbox. */
-import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
+
 import type { AlarmFacts } from '../../core/reporting/alarm.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import { describeProcessHiding } from '../../render/wording/process-hiding.js';
 import type { Diagnosis } from './diagnosis.js';
 

@@ -1,4 +1,5 @@
 /** Diagnoses a host on which keepalived and baton meet. The functions are pure. */
+
 import { virtualIpsAddedOutsideBaton } from '../../host/network/inherited-addresses.js';
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';

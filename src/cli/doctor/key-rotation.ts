@@ -1,4 +1,5 @@
 /** Suggests the next step while the cluster key is being rotated. */
+
 import { keyRotationPhase } from '../../render/key-rotation.js';
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';

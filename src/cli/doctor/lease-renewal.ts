@@ -1,4 +1,5 @@
 /** Warns if batond renews its lease with nftables transactions, because the packets that it prefers do not work (rule G9). */
+
 import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import { checkAuditLog } from '../../host/audit-log.js';
 import type { Diagnosis } from './diagnosis.js';

@@ -1,4 +1,5 @@
 /** Warns if the Node.js that runs baton no longer receives security fixes. */
+
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../../config/version.js';

@@ -2,10 +2,11 @@
  * Finds out whether nodes that send no heartbeats are running. It uses ping, and also ARP or NDP, which pass any
  * firewall that filters ports.
  */
+
 import ping from 'ping';
-import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { Cluster } from '../../config/cluster.js';
 import { prefixContains } from '../../config/values/address.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import { listHostNics } from '../../host/host.js';
 import { findAddressOwner } from '../../host/network/address-probe.js';
 

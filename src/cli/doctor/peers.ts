@@ -1,11 +1,12 @@
 /** Diagnoses each node from which no heartbeats arrive: it gives the likely reason, and what to do on that node. */
+
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/ignored-peers.js';
 import type { Alarm, NodeStatus } from '../../core/status.js';
+import { networksRefusedTo } from '../../render/diagnosis/alarm-findings.js';
 import { adviseOnSilence } from '../../render/diagnosis/path-findings.js';
 import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';
-import { networksRefusedTo } from '../../render/diagnosis/alarm-findings.js';
 
 /**
  * Describes the evidence that another node is running although its heartbeats do not arrive. Returns undefined if there

@@ -1,4 +1,5 @@
 /** Warns if batond has pages in swap, which its unit can prevent only with the memory controller of cgroup v2. */
+
 import { readFileOrNull } from '../../host/host-files.js';
 import type { Diagnosis } from './diagnosis.js';
 

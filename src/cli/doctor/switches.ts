@@ -1,4 +1,5 @@
 /** Diagnoses redundant interfaces of this node that are plugged into one switch, according to the running daemon. */
+
 import { findSharedSwitches, SHARED_SWITCH_FIX } from '../../core/reporting/shared-switch.js';
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';

@@ -1,4 +1,5 @@
 /** Diagnoses a host that is only a tie-breaker. It has credentials and a service, but no configuration file. */
+
 import { KeyError } from '../../config/key.js';
 import { DEFAULT_CREDENTIALS_PATH, readCredentials } from '../../config/tie-breaker-credentials.js';
 import { hasSystemd, succeeds } from '../cutover/system.js';

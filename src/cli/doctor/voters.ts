@@ -2,13 +2,14 @@
  * Diagnoses voting for `baton doctor`: what this node is waiting for if there is no quorum, and whether it has a vote
  * itself.
  */
-import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/ignored-peers.js';
+
 import type { Cluster } from '../../config/cluster.js';
+import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/ignored-peers.js';
+import { ARBITER_VOTER_NAME } from '../../core/membership/replication/cluster-state.js';
 import type { MembershipStatus, NodeStatus } from '../../core/status.js';
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';
 import { describeSignsOfSilentPeer } from './peers.js';
-import { ARBITER_VOTER_NAME } from '../../core/membership/replication/cluster-state.js';
 
 /** Returns whether another node is running although this node accepts no heartbeats from it. */
 export function hasRunningButSilentPeer({ alarms }: NodeStatus): boolean {

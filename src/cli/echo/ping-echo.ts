@@ -1,4 +1,5 @@
 /** Sends echo requests with the ping program, for hosts or users without raw sockets. */
+
 import ping from 'ping';
 import { ipFamily } from '../../core/wire/ip.js';
 import { ECHO_INTERVAL_MS, ECHO_TIMEOUT_MS, type Pinger, type EchoReplies, type EchoRequests } from './pinger.js';

@@ -2,14 +2,15 @@
  * Plans and runs the ping tests of `baton test`, which sends small and large echo requests to the ping targets and the
  * other nodes on every network.
  */
-import { pingTargetsOf } from '../../core/configured/routed.js';
+
 import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
-import { splitNodeAndNic } from '../../render/text/subject.js';
 import { unknownNameMessage } from '../../config/problem.js';
+import { pingTargetsOf } from '../../core/configured/routed.js';
 import type { HostNic } from '../../host/host.js';
+import { splitNodeAndNic } from '../../render/text/subject.js';
 import { EXIT, CommandFailure } from '../command.js';
-import type { Pinger } from './pinger.js';
 import { pingCommandPinger } from './ping-echo.js';
+import type { Pinger } from './pinger.js';
 import { RawSocketPinger } from './raw-echo.js';
 
 export interface PingTest {

@@ -2,16 +2,17 @@
  * Formats the output of `baton audit`: first the single points of failure, each with its fix, and then every simulated
  * fault.
  */
-import type { AuditResult } from '../../simulation/what-if/audit.js';
-import { componentName } from '../../simulation/what-if/finding.js';
-import { faultLine, type AuditCaseResult } from '../../simulation/what-if/audit-case.js';
-import { formatOutageDuration } from './outage-text.js';
+
 import type { Colorizer } from '../../render/text/colors.js';
 import { formatTable } from '../../render/text/table.js';
 import { pluralize } from '../../render/text/words.js';
 import { summarizeVerdict } from '../../simulation/what-if/acceptance/summary.js';
 import type { AuditVerdict } from '../../simulation/what-if/acceptance/verdict.js';
 import { describeUnjudged } from '../../simulation/what-if/acceptance/wording.js';
+import { faultLine, type AuditCaseResult } from '../../simulation/what-if/audit-case.js';
+import type { AuditResult } from '../../simulation/what-if/audit.js';
+import { componentName } from '../../simulation/what-if/finding.js';
+import { formatOutageDuration } from './outage-text.js';
 
 export function auditText(audit: AuditResult, paint: Colorizer): string[] {
   const { cluster, findings, unjudged, cautions, assumed, trouble, singles, doubles, tried } = audit;

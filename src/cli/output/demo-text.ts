@@ -1,5 +1,10 @@
 /** The output of `baton demo`: an introduction, a few sentences for each step, and the summary. */
-import type { DemoStartInfo } from '../../simulation/demo.js';
+
+import type { Ms } from '../../core/base/time.js';
+import type { ScenarioLayout } from '../../render/charts/site-layout.js';
+import type { Colorizer } from '../../render/text/colors.js';
+import { formatTable, type TableColumn } from '../../render/text/table.js';
+import { formatCount, joinWithAnd } from '../../render/text/words.js';
 import {
   describeActions,
   describeClientOutages,
@@ -8,13 +13,9 @@ import {
   findPackageForEvent,
   type DemoStep,
 } from '../../simulation/demo-narration.js';
+import type { DemoStartInfo } from '../../simulation/demo.js';
 import type { ScenarioReport, TimelineLine } from '../../simulation/report.js';
-import type { ScenarioLayout } from '../../render/charts/site-layout.js';
-import type { Ms } from '../../core/base/time.js';
 import { scenarioVerdictText } from './scenario-text.js';
-import type { Colorizer } from '../../render/text/colors.js';
-import { formatTable, type TableColumn } from '../../render/text/table.js';
-import { formatCount, joinWithAnd } from '../../render/text/words.js';
 
 const TIME_WIDTH = 10;
 

@@ -1,4 +1,5 @@
 /** Counts the seeds and violations of `baton scenario explore`, and formats its progress. */
+
 import type { SeedReport } from '../../simulation/explorer/exploration.js';
 
 export class FaultExplorationTotals {

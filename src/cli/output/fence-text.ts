@@ -1,6 +1,7 @@
 /** Formats the fence agent details that `baton check --host` and `baton test` show. */
-import type { FenceAgentRunSettings } from '../../host/quorum/fence-readiness.js';
+
 import { formatConfigDuration } from '../../config/values/duration.js';
+import type { FenceAgentRunSettings } from '../../host/quorum/fence-readiness.js';
 import type { Colorizer } from '../../render/text/colors.js';
 
 function list(values: Record<string, string>): string {

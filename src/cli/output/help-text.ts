@@ -1,4 +1,5 @@
 /** Formats `baton --help`. oclif formats the help of each command and topic. */
+
 import type { Colorizer } from '../../render/text/colors.js';
 import { COMMAND_GROUPS, FIRST_COMMANDS } from '../command-groups.js';
 

@@ -1,4 +1,5 @@
 /** Formats test results as JUnit XML for CI servers. */
+
 import { XMLBuilder } from 'fast-xml-parser';
 import type { Ms } from '../../core/base/time.js';
 

@@ -1,8 +1,9 @@
 /** Formats the progress of a cluster key rotation. */
+
 import type { ClusterKeysStatus } from '../../core/status.js';
+import { keyRotationPhase } from '../../render/key-rotation.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { formatTable } from '../../render/text/table.js';
-import { keyRotationPhase } from '../../render/key-rotation.js';
 
 function summary(keys: ClusterKeysStatus, paint: Colorizer): string {
   const [older, newer = older] = keys.file;

@@ -1,4 +1,5 @@
 /** Formats the output of `baton links --history`. */
+
 import {
   DAY_MS,
   HOUR_MS,

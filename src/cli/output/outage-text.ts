@@ -1,4 +1,5 @@
 /** Formats the duration of an outage. Durations below ten seconds are shown in milliseconds. */
+
 import type { Ms } from '../../core/base/time.js';
 import { formatTimeSpan } from '../../render/text/words.js';
 

@@ -2,6 +2,7 @@
  * Repeats the user's path flags in the commands that the output suggests, so that a pasted command reaches the same
  * files and the same daemon. Many suggestions are worded by batond, which does not know the flags.
  */
+
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { shellWord } from '../../config/shell-quote.js';

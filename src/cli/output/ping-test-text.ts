@@ -1,7 +1,8 @@
 /** Formats the results of the ping tests in `baton test`. */
-import type { PingTestResult } from '../echo/ping-tests.js';
+
 import type { Colorizer } from '../../render/text/colors.js';
 import { formatTable } from '../../render/text/table.js';
+import type { PingTestResult } from '../echo/ping-tests.js';
 
 function result({ answers, largeAnswers, received, count }: PingTestResult, paint: Colorizer): string {
   if (answers === null) return paint.dim('not tried');

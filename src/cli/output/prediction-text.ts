@@ -1,10 +1,11 @@
 /** Formats the output of `baton what-if`. */
-import type { FaultImpactPrediction, OutageRange } from '../../simulation/what-if/prediction.js';
-import { timelineLineText } from './scenario-text.js';
+
 import type { Colorizer } from '../../render/text/colors.js';
 import { formatTable } from '../../render/text/table.js';
-import { formatOutageDuration } from './outage-text.js';
 import { failuresBesidesSplitBrain } from '../../simulation/report.js';
+import type { FaultImpactPrediction, OutageRange } from '../../simulation/what-if/prediction.js';
+import { formatOutageDuration } from './outage-text.js';
+import { timelineLineText } from './scenario-text.js';
 
 export function formatWhatIfPrediction(prediction: FaultImpactPrediction, paint: Colorizer): string[] {
   const { cluster, from, node, faults, timeline, drill } = prediction;

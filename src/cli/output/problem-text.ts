@@ -1,4 +1,5 @@
 /** Formats the problems for the top of `baton status`, and for the standard error of `baton status --check`. */
+
 import { adviceLines, type Problem } from '../../render/diagnosis/diagnose.js';
 import type { Finding } from '../../render/diagnosis/finding.js';
 import { noColors, type Colorizer } from '../../render/text/colors.js';

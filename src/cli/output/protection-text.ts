@@ -1,4 +1,5 @@
 /** The summary with which `baton init` and `baton join` end: what protects the virtual IPs, what does not, and the next step. */
+
 import type { Cluster, Package } from '../../config/cluster.js';
 import { configuredArbiter } from '../../config/model/arbiter.js';
 import { warnChecksOfOneNode } from '../../config/rules/check-rules.js';

@@ -1,11 +1,12 @@
 /** Formats the timeline and the result of a replay. */
+
+import type { Ms } from '../../core/base/time.js';
+import { eventSentence } from '../../render/events/sentence.js';
+import type { Colorizer } from '../../render/text/colors.js';
 import { describeEventLogEntry } from '../../simulation/expectations.js';
 import { describeClockAlignment } from '../../simulation/replay/clock.js';
-import { describeReplayLimitations, secondsText } from '../../simulation/replay/wording.js';
 import type { ReplayedRecording, ReplayedEventLogEntry, ReplayReport } from '../../simulation/replay/replay.js';
-import { eventSentence } from '../../render/events/sentence.js';
-import type { Ms } from '../../core/base/time.js';
-import type { Colorizer } from '../../render/text/colors.js';
+import { describeReplayLimitations, secondsText } from '../../simulation/replay/wording.js';
 
 /** Formats one line of the timeline. With `explain`, it adds the evidence that led to the state change. */
 export function replayLineText(

@@ -2,6 +2,7 @@
  * Formats scenario runs as JUnit XML for CI servers, with one test suite for each run and one test case for each
  * expectation.
  */
+
 import type { ScenarioReport } from '../../simulation/report.js';
 import { conditionLists } from '../../simulation/run-conditions.js';
 import { formatJunit, seconds, toFailure, type TestCase, type TestSuite } from './junit.js';

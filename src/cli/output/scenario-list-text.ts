@@ -1,4 +1,5 @@
 /** Formats `baton scenario list`. */
+
 import type { Colorizer } from '../../render/text/colors.js';
 import { wrapItems, wrapProse } from '../../render/text/wrap.js';
 import type { ScenarioSummary } from '../../simulation/included-scenarios.js';

@@ -1,12 +1,13 @@
 /** Formats the timeline of a scenario run, its verdict, and the summary of several runs. */
-import type { ScenarioReport, TimelineLine } from '../../simulation/report.js';
+
+import type { Ms } from '../../core/base/time.js';
 import { eventSentence } from '../../render/events/sentence.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { formatTable } from '../../render/text/table.js';
 import { formatCount, pluralize, formatTimeSpan } from '../../render/text/words.js';
-import type { Ms } from '../../core/base/time.js';
 import type { PackageDowntime } from '../../simulation/downtime/downtime.js';
 import { formatMilliseconds } from '../../simulation/downtime/wording.js';
+import type { ScenarioReport, TimelineLine } from '../../simulation/report.js';
 
 function paintLine(what: TimelineLine['what'], text: string, paint: Colorizer): string {
   switch (what) {

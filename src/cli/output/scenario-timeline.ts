@@ -1,4 +1,5 @@
 /** Prints the timeline of a running scenario, and holds back the start of the cluster unless the run fails. */
+
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import type { ScenarioReport, TimelineLine } from '../../simulation/report.js';

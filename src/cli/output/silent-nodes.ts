@@ -1,4 +1,5 @@
 /** Shortens the text of `baton status` when many nodes fall silent together. Everything else keeps one problem for each node. */
+
 import { nodeOf } from '../../core/health/state.js';
 import type { NodeStatus } from '../../core/status.js';
 import type { Problem } from '../../render/diagnosis/diagnose.js';

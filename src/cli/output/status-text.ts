@@ -3,9 +3,11 @@
  * node. On a terminal, the packages and the nodes follow the verdict, and healthy details are left out if they do not fit. A
  * cluster without packages has one table instead, with the interfaces of all hosts.
  */
+
 import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { MembershipStatus, NicStatus, NodeStatus } from '../../core/status.js';
-import type { Colorizer } from '../../render/text/colors.js';
+import { absentFarNode } from '../../render/diagnosis/cable-ends.js';
+import { diagnose, type Problem } from '../../render/diagnosis/diagnose.js';
 import {
   clusterText,
   membershipText,
@@ -14,19 +16,18 @@ import {
   packageTable,
   peerStandbyNotes,
 } from '../../render/text/cluster-text.js';
-import { configStatusText } from './config-status-text.js';
-import { absentFarNode } from '../../render/diagnosis/cable-ends.js';
-import { diagnose, type Problem } from '../../render/diagnosis/diagnose.js';
-import { LABEL_WIDTH, problemHeadline, problemsText } from './problem-text.js';
-import { mergeSilentNodes } from './silent-nodes.js';
-import { verdictText } from './verdict-text.js';
-import { keyRotationText } from './keys-text.js';
-import { bondPortText, nicHealthText, readinessText } from '../../render/text/links-text.js';
+import type { Colorizer } from '../../render/text/colors.js';
 import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
 import { hostTable } from '../../render/text/host-table.js';
+import { bondPortText, nicHealthText, readinessText } from '../../render/text/links-text.js';
 import { fitsWidth, formatTable, visibleWidth } from '../../render/text/table.js';
 import { formatCount, formatPacketRate, formatTimeSpan } from '../../render/text/words.js';
 import { LINE_WIDTH, wrapProse, wrapTableRow } from '../../render/text/wrap.js';
+import { configStatusText } from './config-status-text.js';
+import { keyRotationText } from './keys-text.js';
+import { LABEL_WIDTH, problemHeadline, problemsText } from './problem-text.js';
+import { mergeSilentNodes } from './silent-nodes.js';
+import { verdictText } from './verdict-text.js';
 
 /** The usual scheduling delay is about 1 ms. The 99th percentile is shown without `--verbose` if it exceeds this. */
 const NORMAL_DELAY_MS = 50;

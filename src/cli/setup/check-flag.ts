@@ -1,4 +1,5 @@
 /** Parses the value of `baton init --check` into a health check of the configuration file. */
+
 import { lookup } from 'node:dns/promises';
 import { basename } from 'node:path';
 import type { Cluster } from '../../config/cluster.js';
@@ -6,10 +7,10 @@ import { endpointOfCheck, loopbackAddresses } from '../../config/model/check-end
 import { mentionInCheck } from '../../config/model/node-mention.js';
 import { shellQuote } from '../../config/shell-quote.js';
 import { findProgram, splitCommandLine } from '../../config/values/command-line.js';
+import { CHECK_KEYS } from '../../core/configured/check-kinds.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { listHostNics } from '../../host/host.js';
 import { CommandFailure, EXIT } from '../command.js';
-import { CHECK_KEYS } from '../../core/configured/check-kinds.js';
 
 export type CheckSetting = Record<string, string | string[]>;
 

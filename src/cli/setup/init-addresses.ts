@@ -1,4 +1,5 @@
 /** Parses the virtual IPs and the routers that `baton init` is given, and finds their networks. The functions are pure. */
+
 import { isIP } from 'node:net';
 import type { IpPrefix } from '../../config/cluster.js';
 import { isHostPrefix, parsePrefix } from '../../config/values/address.js';

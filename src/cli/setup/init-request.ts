@@ -1,4 +1,5 @@
 /** Describes a request to `baton init`, and compares it with an existing file. The functions are pure. */
+
 import type { Cluster } from '../../config/cluster.js';
 import { routeOfResource } from '../../config/host-commands.js';
 import type { CheckSetting } from './check-flag.js';

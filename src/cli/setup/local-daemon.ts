@@ -1,4 +1,5 @@
 /** Starts batond on this host for `baton init` and `baton join`: as a systemd service, or else in the background. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, openSync } from 'node:fs';

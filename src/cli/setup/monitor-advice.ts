@@ -1,4 +1,5 @@
 /** The notes that `baton init --monitor` and `baton join` print about a link monitor. The functions are pure. */
+
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { warnUnsupportedSizes } from '../../config/rules/size-limits.js';
 import { checkFailureDetectable } from '../../config/rules/warnings.js';

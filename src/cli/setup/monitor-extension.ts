@@ -1,4 +1,5 @@
 /** Finds the lines that turn a link monitor into the cluster that `baton init ADDRESS` would create. The functions are pure. */
+
 import { isDeepStrictEqual } from 'node:util';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { ConfigEditor } from '../../config/editor.js';

@@ -1,4 +1,5 @@
 /** Turns the networks of this host into those of a link monitor. The functions are pure. */
+
 import type { DiscoveredNet, HostNetworkSurvey } from './survey.js';
 
 /** A network that the file already has. `primary` is this host's interface there, if it has one. */

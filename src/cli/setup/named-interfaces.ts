@@ -1,4 +1,5 @@
 /** Recognizes the names of this host's interfaces on the command lines of `init`, `join` and `discover`. */
+
 import { parsePrefix } from '../../config/values/address.js';
 import { listHostNics } from '../../host/host.js';
 import { splitNodeAndNic } from '../../render/text/subject.js';

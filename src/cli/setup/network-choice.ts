@@ -1,4 +1,5 @@
 /** Chooses the networks of this host that a generated file describes. The functions are pure. */
+
 import type { IpPrefix } from '../../config/cluster.js';
 import type { HostNic } from '../../host/host.js';
 import { CommandFailure, EXIT } from '../command.js';

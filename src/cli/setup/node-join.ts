@@ -1,14 +1,15 @@
 /** The last part of `baton join` on a new node: it starts batond, and has the running cluster add the node. */
+
 import type { Cluster } from '../../config/cluster.js';
 import { configuredArbiter } from '../../config/model/arbiter.js';
 import { DEFAULT_PATHS } from '../../host/default-paths.js';
-import { checkHost } from '../../host/host-check.js';
 import { allHostFindings } from '../../host/host-check-result.js';
+import { checkHost } from '../../host/host-check.js';
 import { CommandFailure } from '../command.js';
 import { readStatus } from '../cutover/context.js';
 import { hasSystemd } from '../cutover/system.js';
-import { warnAboutEnabledKeepalived } from './preconditions.js';
 import { keysOfNode } from './draft.js';
+import { warnAboutEnabledKeepalived } from './preconditions.js';
 import { applyOnNode, batonCommandLine, describeOtherEdits, planOnNode, type RemoteNode } from './remote-apply.js';
 import { enableService } from './service.js';
 

@@ -1,4 +1,5 @@
 /** Gives a generated file a longer `nodeTimeout` on a host that can pause for longer than the default allows. */
+
 import type { ConfigEditor } from '../../config/editor.js';
 import { TIMING_PROFILES } from '../../config/timing.js';
 import { formatConfigDuration } from '../../config/values/duration.js';

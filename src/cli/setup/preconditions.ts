@@ -1,4 +1,5 @@
 /** The checks that `baton init` and `baton join` make before they start batond. Each throws `CommandFailure`. */
+
 import type { Cluster } from '../../config/cluster.js';
 import { shellWord } from '../../config/shell-quote.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';

@@ -1,4 +1,5 @@
 /** The shell scripts with which `baton join` reads and replaces files on another node. */
+
 import { createHash } from 'node:crypto';
 import { dirname } from 'node:path';
 import { shellQuote } from '../../config/shell-quote.js';

@@ -1,4 +1,5 @@
 /** Lets a host join a link monitor from another subnet, with `baton join --routed`. The functions are pure. */
+
 import type { Cluster, Net, NodeNet } from '../../config/cluster.js';
 import { ConfigEditor } from '../../config/editor.js';
 import { parseCluster } from '../../config/parse.js';

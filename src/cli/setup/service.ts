@@ -1,4 +1,5 @@
 /** Starts the service of a host that joins a cluster. */
+
 import { runToolSync } from '../../../drivers/host-tool.js';
 import { CommandFailure } from '../command.js';
 

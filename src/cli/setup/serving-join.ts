@@ -1,4 +1,5 @@
 /** The steps of `baton join` that make this host a standby for the virtual IPs. They take effect together or not at all. */
+
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Cluster } from '../../config/cluster.js';
@@ -14,6 +15,7 @@ import { CommandFailure } from '../command.js';
 import { readStatus } from '../cutover/context.js';
 import { waitUntilClear } from '../cutover/system.js';
 import type { ConfigChangePlan } from '../plan.js';
+import { keysOfNode } from './draft.js';
 import { startDaemon, type LocalNode } from './local-daemon.js';
 import {
   assertHostIsReady,
@@ -23,7 +25,6 @@ import {
   virtualIpsOn,
 } from './preconditions.js';
 import { waitForStatus, waitUntilSettled } from './protection.js';
-import { keysOfNode } from './draft.js';
 import { applyOnNode, batonCommandLine, describeOtherEdits, planOnNode, type RemoteNode } from './remote-apply.js';
 import { replaceFileScript, restoreFileScript } from './remote-files.js';
 import { allOrNothing, isPathTaken, type UndoList } from './undo.js';

@@ -1,4 +1,5 @@
 /** Keeps gateways that ignore pings, as those of many clouds and firewalls do, out of a generated file's ping targets. */
+
 import { isIP } from 'node:net';
 import { listHostNics } from '../../host/host.js';
 import { findAddressOwner } from '../../host/network/address-probe.js';

@@ -1,4 +1,5 @@
 /** Says how to start batond. While keepalived moves addresses, `baton cutover` must start it. */
+
 import { statSync } from 'node:fs';
 import { isContainerWithoutSystemd } from '../../host/container.js';
 import { listKeepalivedProcesses, runsVrrp } from '../../host/keepalived-processes.js';

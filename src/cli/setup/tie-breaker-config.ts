@@ -1,10 +1,10 @@
 /** Works out a node's configuration with a tie-breaker as its arbiter, for the commands that `baton join` runs there. */
+
 import type { Cluster } from '../../config/cluster.js';
 import { ConfigEditor } from '../../config/editor.js';
 import { parseCluster, readClusterFile } from '../../config/parse.js';
 import { readRegularFileSync } from '../../config/reading/bounded-file.js';
 import { decodeTextFile, TEXT_FILE_MAX_BYTES } from '../../config/reading/text-file.js';
-import { nodeWithAddress } from '../../core/configured/arbiter-location.js';
 import {
   DEFAULT_TIE_BREAKER_PORT,
   formatTieBreakerAddress,
@@ -12,6 +12,7 @@ import {
   TIE_BREAKER_ADDRESS_FORMAT,
   type TieBreakerAddress,
 } from '../../config/values/tie-breaker-address.js';
+import { nodeWithAddress } from '../../core/configured/arbiter-location.js';
 import { CommandFailure, EXIT } from '../command.js';
 import { setTieBreakerInConfig } from './draft.js';
 

@@ -1,8 +1,10 @@
 /** `baton join --tie-breaker`: fetches this host's credentials from a node, starts the service and has the cluster use it. */
+
 import { existsSync, rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { KeyError } from '../../config/key.js';
 import { MIB } from '../../config/reading/bounded-file.js';
+import { shellWord } from '../../config/shell-quote.js';
 import {
   DEFAULT_CREDENTIALS_PATH,
   parseCredentials,
@@ -12,19 +14,18 @@ import {
 } from '../../config/tie-breaker-credentials.js';
 import { parseAddress } from '../../config/values/address.js';
 import { formatTieBreakerAddress } from '../../config/values/tie-breaker-address.js';
-import { shellWord } from '../../config/shell-quote.js';
+import { DEFAULT_PATHS } from '../../host/default-paths.js';
+import { readFileOrNull } from '../../host/host-files.js';
+import { listHostNics } from '../../host/host.js';
 import { CommandFailure, EXIT } from '../command.js';
 import { hasSystemd } from '../cutover/system.js';
 import { replaceFileWithBackup } from '../generate-config-command.js';
-import type { RemoteShell } from '../remote-shell.js';
 import { whyConfigPlanIsBlocked } from '../plan.js';
+import type { RemoteShell } from '../remote-shell.js';
 import { applyOnNode, batonCommandLine, describeOtherEdits, planOnNode, type RemoteNode } from './remote-apply.js';
 import { enableService } from './service.js';
 import { stableAddressFor } from './stable-address.js';
 import { APPLY_ADVICE, requireTieBreakerAddress } from './tie-breaker-config.js';
-import { DEFAULT_PATHS } from '../../host/default-paths.js';
-import { listHostNics } from '../../host/host.js';
-import { readFileOrNull } from '../../host/host-files.js';
 
 export const TIE_BREAKER_UNIT = 'baton-tie-breaker.service';
 export const CREDENTIALS_BY_HAND =

@@ -1,4 +1,5 @@
 /** Finds a joining host's interfaces on the networks where no node has an address, and which no subnet therefore identifies. */
+
 import type { Cluster } from '../../config/cluster.js';
 import { floatingAddressStrings, floatingNets } from '../../core/takeover/floating/floating-address.js';
 import { listHostNics } from '../../host/host.js';

@@ -1,4 +1,5 @@
 /** Lets `baton init` and `baton join` take back their steps if one fails or the user interrupts the command. */
+
 import { existsSync, lstatSync, readdirSync, rmdirSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { makeFolder } from '../../host/folder.js';

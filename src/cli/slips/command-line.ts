@@ -1,4 +1,5 @@
 /** Splits a mistyped command line into words and flags, and composes the line that the user probably meant. */
+
 import type { Command } from '@oclif/core';
 import type { Cluster } from '../../config/cluster.js';
 import { shellWord } from '../../config/shell-quote.js';

@@ -1,4 +1,5 @@
 /** Finds the commands that a user may have meant by words that are no command. */
+
 import { closestMatch } from '../../config/problem.js';
 import { shellWord } from '../../config/shell-quote.js';
 import { commandName, composeLine, findCommand, kindOfName, type SlipContext, type TypedLine } from './command-line.js';

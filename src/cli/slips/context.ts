@@ -1,4 +1,5 @@
 /** Finds out which names the cluster has, so that the answer to a slip can use them. */
+
 import { Control } from '../../client/control.js';
 import type { Cluster } from '../../config/cluster.js';
 import { parseCluster, readClusterFile } from '../../config/parse.js';

@@ -1,4 +1,5 @@
 /** Answers a command line for which oclif has found no command. */
+
 import { repeatPathFlags } from '../output/path-flags.js';
 import { commandName, findCommand, splitTypedLine, type SlipContext } from './command-line.js';
 import { adviseOnTask, suggestCommands } from './command-suggestions.js';

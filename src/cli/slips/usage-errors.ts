@@ -1,4 +1,5 @@
 /** Words the errors in the arguments of a command that exists. */
+
 import type { Command } from '@oclif/core';
 import { joinWithAnd } from '../../render/text/words.js';
 import {

@@ -1,9 +1,10 @@
 /** Defines one entry of the support archive, and reads the two most common sources: command output and log files. */
+
 import { open, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { listDirectoryOrEmpty } from '../../host/host-files.js';
-import { READ_WITHOUT_WAITING } from '../../config/reading/bounded-file.js';
 import { runTool } from '../../../drivers/host-tool.js';
+import { READ_WITHOUT_WAITING } from '../../config/reading/bounded-file.js';
+import { listDirectoryOrEmpty } from '../../host/host-files.js';
 
 export interface SupportArchiveEntry {
   name: string;

@@ -3,13 +3,14 @@
  * a whole directory, and all content is redacted. The information about the host omits the process list and the
  * environment, because both can contain passwords.
  */
+
 import { statSync } from 'node:fs';
 import { hostname, cpus, loadavg, machine, release, totalmem, uptime } from 'node:os';
 import { join, resolve } from 'node:path';
 import { toTerminalSafeJson } from '../../config/reading/characters.js';
 import { batonExecutablePath, buildCommit, packageVersion } from '../../config/version.js';
 import { readFileOrNull } from '../../host/host-files.js';
-import { createRedactor } from './redact.js';
+import { captureCommandOutput, type SupportArchiveEntry } from './archive-entry.js';
 import { queryDaemonForSupport, daemonArchiveEntries } from './daemon-parts.js';
 import {
   readNodeNameFromEventLog,
@@ -20,7 +21,7 @@ import {
   type ScannedBatonFiles,
   type BatonPaths,
 } from './own-files.js';
-import { captureCommandOutput, type SupportArchiveEntry } from './archive-entry.js';
+import { createRedactor } from './redact.js';
 import { writeTar, type TarMember } from './tar.js';
 
 export interface SupportArchiveOptions extends BatonPaths {

@@ -1,11 +1,12 @@
 /** Collects the support archive's data from the running daemon. */
+
+import { Control } from '../../client/control.js';
+import { toTerminalSafeJson } from '../../config/reading/characters.js';
+import type { DaemonStatus, JournalLine } from '../../core/reporting/daemon-status.js';
+import { sanitizeForTerminal, noColors } from '../../render/text/colors.js';
 import { eventText } from '../../render/text/events-text.js';
 import { linksText } from '../../render/text/links-text.js';
-import { sanitizeForTerminal, noColors } from '../../render/text/colors.js';
 import { statusText } from '../output/status-text.js';
-import { Control } from '../../client/control.js';
-import type { DaemonStatus, JournalLine } from '../../core/reporting/daemon-status.js';
-import { toTerminalSafeJson } from '../../config/reading/characters.js';
 import type { SupportArchiveEntry } from './archive-entry.js';
 
 export interface DaemonSupportData {

@@ -2,11 +2,12 @@
  * Finds the secrets in a configuration file, so that they can be redacted wherever else they appear. A program may
  * print its password, and an error message may quote it.
  */
-import { YamlDocumentError, parseConfigYaml } from '../../config/reading/yaml-reader.js';
+
 import { parseCluster } from '../../config/parse.js';
 import { ClusterFileError, type LocatedConfigProblem } from '../../config/problem.js';
-import { findUrlTokens } from '../../config/redaction/secrets.js';
+import { YamlDocumentError, parseConfigYaml } from '../../config/reading/yaml-reader.js';
 import { textWithoutSecrets } from '../../config/redaction/redacted-config.js';
+import { findUrlTokens } from '../../config/redaction/secrets.js';
 import { secretValues, secretsInArgument } from '../../core/configured/secret.js';
 
 export interface ConfigSecretScan {

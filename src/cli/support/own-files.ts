@@ -2,13 +2,14 @@
  * Collects baton's own files for the support archive, which works without a running daemon, and finds the secrets in
  * them.
  */
+
 import { join } from 'node:path';
 import { readClusterText } from '../../config/parse.js';
+import { readRegularFile, readRegularFileSync, RECORDING_MAX_BYTES } from '../../config/reading/bounded-file.js';
 import { readTextFile } from '../../config/reading/text-file.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../../host/host-files.js';
-import { scanConfigForSecrets, type ConfigSecretScan } from './file-secrets.js';
 import { readRotatedLogTail, type SupportArchiveEntry } from './archive-entry.js';
-import { readRegularFile, readRegularFileSync, RECORDING_MAX_BYTES } from '../../config/reading/bounded-file.js';
+import { scanConfigForSecrets, type ConfigSecretScan } from './file-secrets.js';
 
 export interface BatonPaths {
   config: string;

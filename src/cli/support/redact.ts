@@ -1,4 +1,5 @@
 /** Removes secrets from any text: both the known ones and anything that looks like one. Valid JSON stays valid. */
+
 import { escape, unescape } from 'node:querystring';
 import { REDACTED_PLACEHOLDER } from '../../core/configured/secret.js';
 

@@ -1,4 +1,5 @@
 /** Writes a gzip-compressed tar archive in the POSIX ustar format. */
+
 import { open, rm } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';

@@ -1,4 +1,5 @@
 /** Computes the URLs of the web console. */
+
 import type { Cluster } from '../../config/cluster.js';
 import { splitHostAndPort, type WebConsoleConfig } from '../../config/model/web-console.js';
 

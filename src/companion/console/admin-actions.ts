@@ -2,10 +2,11 @@
  * Runs admin commands from the web console. A command runs only after a dry run has shown it, and only once. The event
  * log records who requested it.
  */
+
 import { randomUUID } from 'node:crypto';
-import type { CompanionContext } from '../service.js';
 import { parseDuration } from '../../config/values/duration.js';
 import type { OperatorRequest } from '../../core/request.js';
+import type { CompanionContext } from '../service.js';
 import { runBatonCommand } from './child-command.js';
 import type { AdminActionRequest, ActionResult } from './protocol.js';
 import { controlFor, describeRequester, type Requester } from './requester.js';

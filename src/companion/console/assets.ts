@@ -1,8 +1,9 @@
 /** Reads the static files of the web console. */
+
 import { readdirSync, readFileSync } from 'node:fs';
+import { packageRoot } from '../../config/version.js';
 import { HATCH_PATTERNS } from '../../render/html/page.js';
 import { DARK_SCHEME, LIGHT_SCHEME, paletteStyle, cssVariables } from '../../render/html/palette.js';
-import { packageRoot } from '../../config/version.js';
 import type { Asset } from './http/channel.js';
 
 const COMPILED = new URL('dist/src/', packageRoot());

@@ -2,11 +2,12 @@
  * Streams the web console to the browsers that have it open. The view is rendered once for all of them, and each
  * receives only the regions that differ from what it has.
  */
+
 import type { HttpExchange } from './http-exchange.js';
-import type { StatusPoller } from './status-poller.js';
-import { isLargeCluster, isLinkMonitor } from './snapshot.js';
-import { liveView, type LiveView } from './view/live.js';
 import type { LiveUpdate, PageRegionId } from './protocol.js';
+import { isLargeCluster, isLinkMonitor } from './snapshot.js';
+import type { StatusPoller } from './status-poller.js';
+import { liveView, type LiveView } from './view/live.js';
 
 export interface ConsoleViewer {
   name: string;

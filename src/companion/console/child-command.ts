@@ -1,6 +1,7 @@
 /** Runs a baton command in a child process, so that the web console stays responsive in the meantime. */
-import { batonExecutablePath } from '../../config/version.js';
+
 import { runTool, type ToolOptions } from '../../../drivers/host-tool.js';
+import { batonExecutablePath } from '../../config/version.js';
 
 const OUTPUT_MAX = 16 * 1024 * 1024;
 

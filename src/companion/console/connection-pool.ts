@@ -2,6 +2,7 @@
  * Limits the connections that have not authenticated. When the pool is full, an old connection is closed to make room.
  * Refusing the new one instead would let idle connections lock out every client.
  */
+
 import type { Socket } from 'node:net';
 
 /** A browser opens up to six connections, so an address with this many is not singled out. */

@@ -2,10 +2,11 @@
  * Keeps the event history of the web console: this node's event log, the changes on other nodes that its status showed,
  * and the events that those nodes reported. All times are on the clock of the daemon that currently runs on this node.
  */
+
 import type { JournalLine } from '../../core/reporting/daemon-status.js';
+import type { NodeStatus } from '../../core/status.js';
 import type { NodeLogEntry } from '../../render/charts/node-history.js';
 import { statusToInitialEvents } from '../../simulation/replay/initial-events.js';
-import type { NodeStatus } from '../../core/status.js';
 import { MAX_EVENTS_PER_PEER } from './peer-protocol.js';
 import { eventsFromStatusChange } from './status-events.js';
 

@@ -1,4 +1,5 @@
 /** Represents, in the companion process, the requests that the HTTP process relays. That process is not trusted. */
+
 import { isIP, type Socket } from 'node:net';
 import { sendMessage, type HttpProcessMessage, type RequestHead, type ResponseHeaders } from './http/channel.js';
 import { HTTP_LIMITS } from './http/limits.js';

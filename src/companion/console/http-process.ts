@@ -1,4 +1,5 @@
 /** Runs the unprivileged HTTP process (http/main.ts), and reads the TLS files for it, which may be private to root. */
+
 import { readFileSync, statSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';

@@ -2,13 +2,14 @@
  * Defines what one companion process reports to another about its node, and which addresses they use. The protocol is
  * read-only and carries no commands.
  */
+
 import type { Cluster } from '../../config/cluster.js';
 import { readClusterKeys } from '../../config/key.js';
-import type { NodeLogEntry } from '../../render/charts/node-history.js';
 import { eventTraits } from '../../core/event-catalog.js';
 import type { NodeStatus } from '../../core/status.js';
-import type { PeerRoute } from './peer-rpc.js';
+import type { NodeLogEntry } from '../../render/charts/node-history.js';
 import { isClusterWideAlarm } from '../../render/diagnosis/alarm-findings.js';
+import type { PeerRoute } from './peer-rpc.js';
 
 /**
  * Marks how far a node's events have been sent to another node. Event IDs restart whenever the sending process

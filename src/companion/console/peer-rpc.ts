@@ -4,6 +4,7 @@
  * key. The response repeats the request's nonce, so an old response cannot be replayed. A replayed request changes
  * nothing, and its response can only be read with the key.
  */
+
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, type Server, type Socket } from 'node:net';

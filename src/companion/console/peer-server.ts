@@ -2,11 +2,13 @@
  * Answers requests from the web consoles of other nodes. It listens only on this node's own IP addresses, so the port
  * is not open on any virtual IP.
  */
+
 import { randomUUID } from 'node:crypto';
 import type { Server } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CompanionContext } from '../service.js';
-import { listenForPeerRequests, type PeerRequestHandler } from './peer-rpc.js';
+import type { ConsoleErrorAlarmAggregator } from './combined-alarm.js';
+import type { EventHistory } from './event-history.js';
 import {
   isNodeLocalEvent,
   createKeyFileReader,
@@ -15,8 +17,7 @@ import {
   type PeerStatusAndEvents,
   type PeerStatusAndEventsRequest,
 } from './peer-protocol.js';
-import type { EventHistory } from './event-history.js';
-import type { ConsoleErrorAlarmAggregator } from './combined-alarm.js';
+import { listenForPeerRequests, type PeerRequestHandler } from './peer-rpc.js';
 
 const RETRY_DELAY_MS = 2000;
 

@@ -1,9 +1,10 @@
 /** Lists the problems that `baton status` shows, for all nodes, and adds what only the console observes. */
+
+import type { NodeStatus } from '../../core/status.js';
+import { isNodeOnline } from '../../render/alarm/heard.js';
 import type { ServiceState } from '../../render/alarm/service-state.js';
 import { diagnose, type Problem } from '../../render/diagnosis/diagnose.js';
 import { bestKnownServiceStates } from '../../render/diagnosis/package-findings.js';
-import { isNodeOnline } from '../../render/alarm/heard.js';
-import type { NodeStatus } from '../../core/status.js';
 import { statusReportedBy, whyPeerStatusIsMissing, type ConsoleSnapshot } from './snapshot.js';
 
 function onlinePeers({ daemon: { status } }: ConsoleSnapshot): string[] {

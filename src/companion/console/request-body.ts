@@ -1,4 +1,5 @@
 /** Parses the body of a browser request and validates it field by field. */
+
 import { HOUR_MS, LINK_HISTORY_MAX_MS } from '../../client/link-history.js';
 import { HTTP_LIMITS } from './http/limits.js';
 import {

@@ -1,4 +1,5 @@
 /** Tells batond which user of the web console an operator request comes from. */
+
 import type { Control } from '../../client/control.js';
 import type { AccessLevel } from './protocol.js';
 

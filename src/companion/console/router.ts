@@ -2,14 +2,17 @@
  * Routes the HTTP requests of the web console. The token is sent in the Authorization header and never in a cookie. A
  * browser does not add that header by itself, so cross-site requests and DNS rebinding can obtain only the empty page.
  */
-import { measureConnectivity } from '../../client/full-polling.js';
-import { buildStatusDocument } from '../../render/status-document.js';
+
 import { NoDaemon } from '../../client/control.js';
-import type { CompanionContext } from '../service.js';
+import { measureConnectivity } from '../../client/full-polling.js';
+import { markup } from '../../render/html/markup.js';
+import { buildStatusDocument } from '../../render/status-document.js';
 import type { Metrics } from '../metrics/metrics.js';
-import type { HttpExchange } from './http-exchange.js';
-import { controlFor, TOKEN_ROLES, type Requester } from './requester.js';
+import type { CompanionContext } from '../service.js';
+import { AdminActions } from './admin-actions.js';
 import { ViewBroadcaster, MAX_VIEWERS } from './broadcaster.js';
+import type { HttpExchange } from './http-exchange.js';
+import type { AccessLevel, HtmlFragment, ActionResult, TimelineResponse } from './protocol.js';
 import {
   parseJsonBody,
   parseActionRequest,
@@ -21,17 +24,15 @@ import {
   readTextField,
   type RequestBody,
 } from './request-body.js';
+import { controlFor, TOKEN_ROLES, type Requester } from './requester.js';
 import { SimulationRunner } from './simulation-runner.js';
-import type { StatusPoller } from './status-poller.js';
 import type { ConsoleSnapshot } from './snapshot.js';
-import { AdminActions } from './admin-actions.js';
+import type { StatusPoller } from './status-poller.js';
 import { TokenVerifier } from './token.js';
-import { eventDetailView, eventsView } from './view/events.js';
-import { markup } from '../../render/html/markup.js';
 import { connectivityView, faultList } from './view/connectivity.js';
+import { eventDetailView, eventsView } from './view/events.js';
 import { pathsView } from './view/paths.js';
 import { timelineView } from './view/timeline.js';
-import type { AccessLevel, HtmlFragment, ActionResult, TimelineResponse } from './protocol.js';
 
 /** The routes that need a token, and the lowest access level that may use each. */
 export const ROUTES = {

@@ -2,14 +2,15 @@
  * The companion service that serves the web console and the metrics, and answers queries from the consoles of other
  * nodes.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CompanionService } from '../service.js';
 import { startPrometheusMetrics } from '../metrics/metrics.js';
-import { servePeerRequests } from './peer-server.js';
-import { RETRY_DELAY_MS, serveHttp } from './http-process.js';
-import { StatusPoller } from './status-poller.js';
-import { ConsoleRouter } from './router.js';
+import type { CompanionService } from '../service.js';
 import { ConsoleErrorAlarmAggregator } from './combined-alarm.js';
+import { RETRY_DELAY_MS, serveHttp } from './http-process.js';
+import { servePeerRequests } from './peer-server.js';
+import { ConsoleRouter } from './router.js';
+import { StatusPoller } from './status-poller.js';
 
 /**
  * Runs the service. It retries by itself if the HTTP process fails, so that the metrics and the event history are opened

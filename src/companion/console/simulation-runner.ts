@@ -2,6 +2,7 @@
  * Runs `baton what-if` and `baton audit` for the web console. Only one runs at a time, because each occupies a CPU on a
  * server that has other work.
  */
+
 import type { CompanionContext } from '../service.js';
 import { runBatonCommand } from './child-command.js';
 import type { ActionResult } from './protocol.js';

@@ -2,19 +2,20 @@
  * Defines a snapshot of the cluster as this node sees it, and gives the state of each part as a label and a color. The
  * most recent failover is found in the event log. Planned moves and failbacks do not count.
  */
-import type { NetworkConnectivity } from '../../render/text/connectivity.js';
+
+import type { Cluster } from '../../config/cluster.js';
+import type { Ms } from '../../core/base/time.js';
 import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
+import type { Attachment } from '../../core/reporting/link-status.js';
+import { causeTraits } from '../../core/reporting/placement-causes.js';
+import type { NodeStatus, PackageStatus } from '../../core/status.js';
+import { onlyMonitors } from '../../core/takeover/host/involvement.js';
 import { isNodeOnline } from '../../render/alarm/heard.js';
 import type { Severity } from '../../render/alarm/service-state.js';
-import type { Cluster } from '../../config/cluster.js';
-import type { InferredWiring } from '../../simulation/what-if/wiring.js';
-import { lookUpCode, nicStateLabel, nodeStateLabel } from '../../render/events/states.js';
-import type { NodeStatus, PackageStatus } from '../../core/status.js';
-import { causeTraits } from '../../core/reporting/placement-causes.js';
-import { onlyMonitors } from '../../core/takeover/host/involvement.js';
 import type { NodeLogEntry } from '../../render/charts/node-history.js';
-import type { Ms } from '../../core/base/time.js';
-import type { Attachment } from '../../core/reporting/link-status.js';
+import { lookUpCode, nicStateLabel, nodeStateLabel } from '../../render/events/states.js';
+import type { NetworkConnectivity } from '../../render/text/connectivity.js';
+import type { InferredWiring } from '../../simulation/what-if/wiring.js';
 
 /** The status that another node has reported, or a sentence that explains why it has not and how to fix that. */
 export type PeerStatusOrError = { status: NodeStatus } | { error: string };

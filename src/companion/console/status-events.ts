@@ -2,8 +2,9 @@
  * Derives events from the differences between two status snapshots. A node's event log does not cover locks, or the
  * NICs and packages of other nodes, but its status does.
  */
-import type { NodeLogEntry } from '../../render/charts/node-history.js';
+
 import type { NodeStatus } from '../../core/status.js';
+import type { NodeLogEntry } from '../../render/charts/node-history.js';
 import { UNKNOWN_STATE, nicHealthAndReason, packageDisplayState } from './snapshot.js';
 
 /**

@@ -1,12 +1,13 @@
 /** Polls batond for its status: often while the console has viewers, rarely otherwise, and soon after each new event. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { DaemonStatus, JournalLine } from '../../core/reporting/daemon-status.js';
 import type { CompanionContext } from '../service.js';
+import type { ConsoleErrorAlarmAggregator } from './combined-alarm.js';
+import { EventHistory } from './event-history.js';
 import { PeerPoller } from './peer-poller.js';
 import { lastFailover, type ConsoleSnapshot } from './snapshot.js';
 import { networkSnapshot } from './wiring.js';
-import { EventHistory } from './event-history.js';
-import type { ConsoleErrorAlarmAggregator } from './combined-alarm.js';
 
 /**
  * `eachMs` is the interval between polls, and `afterLineMs` is the delay between a new event and the poll that it

@@ -2,6 +2,7 @@
  * Derives the read-only and admin tokens of the web console from the cluster key. Each token works on every node, and
  * reveals neither the key nor the other token.
  */
+
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { Cluster } from '../../config/cluster.js';
 import { readClusterKeys } from '../../config/key.js';

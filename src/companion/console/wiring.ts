@@ -1,11 +1,12 @@
 /** Arranges what batond knows about the switches and paths, so that the diagram and the matrix can draw it. */
+
+import { nicsByNetwork } from '../../client/full-polling.js';
 import type { Cluster } from '../../config/cluster.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { Attachment } from '../../core/reporting/link-status.js';
 import type { NodeStatus } from '../../core/status.js';
-import { inferWiring, type ConnectivityEntry, type InferredWiring } from '../../simulation/what-if/wiring.js';
-import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import { connectivityByNetwork } from '../../render/text/connectivity.js';
-import { nicsByNetwork } from '../../client/full-polling.js';
+import { inferWiring, type ConnectivityEntry, type InferredWiring } from '../../simulation/what-if/wiring.js';
 import type { ConsoleSnapshot } from './snapshot.js';
 
 export function networkSnapshot(

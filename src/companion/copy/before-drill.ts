@@ -2,6 +2,7 @@
  * Copies a package's files to the standby before a drill (a test failover). Otherwise the standby would serve outdated
  * files, and its changes would conflict with the active node's files.
  */
+
 import type { Cluster } from '../../config/cluster.js';
 import { runCopyWorker } from './launch.js';
 import { copyOutcomeSentence } from './results.js';

@@ -2,6 +2,7 @@
  * Starts the subprocesses of a copy: ssh, rsync and the shell. None of them outlives the process that monitors the
  * lease.
  */
+
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Writable } from 'node:stream';

@@ -3,6 +3,7 @@
  * files, so systemd is then asked to start the worker outside it. The two processes communicate over a socket, because
  * `systemd-run --pipe` needs D-Bus.
  */
+
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -11,10 +12,10 @@ import { createServer, type Socket } from 'node:net';
 import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
+import { toolOutput } from '../../../drivers/host-tool.js';
 import { packageRoot } from '../../config/version.js';
 import type { CopyRunOptions } from './run.js';
 import type { CopyOutcome } from './task.js';
-import { toolOutput } from '../../../drivers/host-tool.js';
 
 const WORKER = fileURLToPath(new URL('dist/src/companion/copy/worker.js', packageRoot()));
 const START_TIMEOUT_MS = 30_000;

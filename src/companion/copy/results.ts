@@ -2,12 +2,13 @@
  * Stores the latest result of a copy job for each target node. The results feed `baton copy status` and the alarm, and
  * new ones are written to the event log.
  */
+
 import { join } from 'node:path';
 import type { Control } from '../../client/control.js';
+import { readRegularFileSync } from '../../config/reading/bounded-file.js';
 import { replaceFile } from '../../config/replace-file.js';
 import { makeFolder } from '../../host/folder.js';
 import { isCopyProblem, labelOf, type CopyOutcome, type CopyTask } from './task.js';
-import { readRegularFileSync } from '../../config/reading/bounded-file.js';
 
 export interface StoredCopyResult extends Omit<CopyOutcome, 'changes'> {
   /** The ownership period in which the copy was attempted, identified by this node and the package's epoch. */

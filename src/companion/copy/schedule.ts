@@ -1,4 +1,5 @@
 /** Decides when a copy job is due on the active node. */
+
 import type { CopyJob } from '../../config/model/copy-job.js';
 import type { Ms } from '../../core/base/time.js';
 

@@ -2,18 +2,19 @@
  * The companion service for file replication. It starts the copy jobs of the packages that run on this node when they
  * are due, and maintains the alarm.
  */
+
 import { rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { isNodeOnline } from '../../render/alarm/heard.js';
-import type { CompanionService } from '../service.js';
 import { DRILL_STAY_DEFAULT_MS } from '../../config/model/drill-plan.js';
 import type { NodeStatus } from '../../core/status.js';
+import { isNodeOnline } from '../../render/alarm/heard.js';
+import type { CompanionService } from '../service.js';
 import { runCopyWorker, copySocketDirectory } from './launch.js';
+import { localTenure } from './ownership.js';
 import { readCopyResults, copyOutcomeSentence } from './results.js';
 import { CopySchedule } from './schedule.js';
 import { isCopyProblem, errorMessage, copyTasksForNode, labelOf, type CopyTask } from './task.js';
-import { localTenure } from './ownership.js';
 
 const POLL_INTERVAL_MS = 1000;
 /** The time that a drill (a test failover) is allowed for moving the package back after its stay on the standby node. */

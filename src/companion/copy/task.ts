@@ -1,4 +1,5 @@
 /** Defines a copy job from the point of view of one node, and its possible outcomes. */
+
 import { createHash } from 'node:crypto';
 import { join, resolve } from 'node:path';
 import type { Cluster } from '../../config/cluster.js';

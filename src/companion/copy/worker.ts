@@ -2,6 +2,7 @@
  * The worker process that runs one copy job for the scheduler or a drill (launch.ts). Its argument is the socket from
  * which it reads the request.
  */
+
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { createInterface } from 'node:readline';

@@ -2,6 +2,7 @@
  * A drill requires a healthy cluster. This module lists the reasons why a cluster is not healthy, and finds where a
  * package runs.
  */
+
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
 
 /** Returns the package's status, or undefined if it is no longer configured. */

@@ -2,6 +2,7 @@
  * Computes when drills are due. The result depends only on the configuration and the wall clock, so all nodes agree
  * without communicating, and a restart shifts nothing. Times are in milliseconds since 1970.
  */
+
 import type { Cluster } from '../../config/cluster.js';
 import type { DrillPlan } from '../../config/model/drill-plan.js';
 import type { Ms } from '../../core/base/time.js';

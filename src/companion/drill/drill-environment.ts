@@ -1,13 +1,14 @@
 /** Everything that a drill needs from the node on which it runs. batond provides it, and in tests the simulator does. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Control } from '../../client/control.js';
-import type { JournalLine, CompanionEvent } from '../../core/reporting/daemon-status.js';
 import type { Cluster } from '../../config/cluster.js';
-import type { CopyFilesBeforeDrill } from '../copy/before-drill.js';
 import type { Ms } from '../../core/base/time.js';
-import { readUptimeLog, type UptimeLogEntry } from '../../uptime/uptime-file.js';
+import type { JournalLine, CompanionEvent } from '../../core/reporting/daemon-status.js';
 import type { OperatorAnswer, OperatorRequest } from '../../core/request.js';
 import type { NodeStatus } from '../../core/status.js';
+import { readUptimeLog, type UptimeLogEntry } from '../../uptime/uptime-file.js';
+import type { CopyFilesBeforeDrill } from '../copy/before-drill.js';
 
 export interface DrillEnvironment {
   cluster: Cluster;

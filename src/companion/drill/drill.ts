@@ -3,11 +3,11 @@
  * operator would use. The coordinator completes each move, so the package runs on one of the two nodes even if the
  * drill is interrupted.
  */
+
 import type { Package } from '../../config/cluster.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
 import type { Ms } from '../../core/base/time.js';
 import { programsInStartOrder, programTimeoutMs } from '../../core/placement/programs.js';
-import { logInterruptedDrillAsFailed, findUnfinishedDrill } from './unfinished-drills.js';
 import {
   alarmsBlockingDrill,
   drillBlockers,
@@ -15,9 +15,10 @@ import {
   findPackageStatus,
   describePackageLocation,
 } from './blockers.js';
+import type { DrillEnvironment } from './drill-environment.js';
 import { runAndMeasureDrillMove, type DrillMoveMeasurement } from './leg.js';
 import { ensurePackageRunning } from './recovery.js';
-import type { DrillEnvironment } from './drill-environment.js';
+import { logInterruptedDrillAsFailed, findUnfinishedDrill } from './unfinished-drills.js';
 
 export interface DrillOptions {
   package: string;

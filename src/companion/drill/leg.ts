@@ -2,8 +2,9 @@
  * Performs one of a drill's two moves. It requests the move, waits for it, and measures it from the event log's
  * `service` entries.
  */
-import type { JournalLine } from '../../core/reporting/daemon-status.js';
+
 import type { Ms } from '../../core/base/time.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import { phaseStartTime, isOutagePhase, isAvailabilityChangeEntry, roundToTenthMs } from '../../uptime/service.js';
 import { nodeRunningPackage, findPackageStatus } from './blockers.js';
 import type { DrillEnvironment } from './drill-environment.js';

@@ -2,8 +2,9 @@
  * Adds a drill schedule to the text of a configuration file, or removes it. Comments and the schedule's other keys are
  * preserved.
  */
-import { parseConfigYaml } from '../../config/reading/yaml-reader.js';
+
 import { ConfigEditor } from '../../config/editor.js';
+import { parseConfigYaml } from '../../config/reading/yaml-reader.js';
 
 /** Returns the text with these `keys` set under the package's `drill`. If `keys` is null, `drill` is removed. */
 export function withDrillSchedule(text: string, name: string, keys: Record<string, string | string[]> | null): string {

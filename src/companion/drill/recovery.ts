@@ -4,8 +4,9 @@
  * disabled with exit code 1. Because the drill caused that, it starts the package on a node where it has just run
  * successfully.
  */
-import { causeTraits } from '../../core/reporting/placement-causes.js';
+
 import type { Ms } from '../../core/base/time.js';
+import { causeTraits } from '../../core/reporting/placement-causes.js';
 import type { PackageStatus } from '../../core/status.js';
 import { findPackageStatus } from './blockers.js';
 import type { DrillEnvironment } from './drill-environment.js';

@@ -1,4 +1,5 @@
 /** Formats a drill's result for a terminal. */
+
 import type { Colorizer } from '../../render/text/colors.js';
 import { formatTable, type TableColumn } from '../../render/text/table.js';
 import type { DrillResult } from './drill.js';

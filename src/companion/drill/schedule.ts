@@ -5,16 +5,17 @@
  * the same placement since before the drill was due. A drill creates a new placement, so afterward no node meets that
  * condition, regardless of restarts and of where the package ends up.
  */
-import type { JournalLine } from '../../core/reporting/daemon-status.js';
+
 import type { Cluster, Package } from '../../config/cluster.js';
 import type { Ms } from '../../core/base/time.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import { isAvailabilityChangeEntry } from '../../uptime/service.js';
 import { splitIntoDaemonRuns } from '../../uptime/timeline.js';
-import { DrillCalendar } from './calendar.js';
-import { logInterruptedDrillAsFailed } from './unfinished-drills.js';
-import { LiveFailoverDrill, drillDowntimeLimit } from './drill.js';
 import { nodeRunningPackage, findPackageStatus } from './blockers.js';
+import { DrillCalendar } from './calendar.js';
 import type { DrillEnvironment } from './drill-environment.js';
+import { LiveFailoverDrill, drillDowntimeLimit } from './drill.js';
+import { logInterruptedDrillAsFailed } from './unfinished-drills.js';
 
 /**
  * The longest sleep, because a timer does not notice changes of the wall clock. A skipped drill is also retried at this

@@ -1,10 +1,11 @@
 /** The companion service that runs scheduled drills. */
+
 import { resolve } from 'node:path';
-import type { CompanionService } from '../service.js';
 import { createPreDrillCopier } from '../copy/before-drill.js';
 import { copyTasksForNode } from '../copy/task.js';
-import { runDrillSchedule } from './schedule.js';
+import type { CompanionService } from '../service.js';
 import { createDrillEnvironment } from './drill-environment.js';
+import { runDrillSchedule } from './schedule.js';
 
 export const runCompanionService: CompanionService = async ({
   control,

@@ -2,6 +2,7 @@
  * Handles drills that were announced but have no result, because they are still in progress or their process was
  * killed.
  */
+
 import { DRILL_WAIT_MAX_MS } from '../../config/model/drill-plan.js';
 import type { Ms } from '../../core/base/time.js';
 import { nodeRunningPackage, describePackageLocation } from './blockers.js';

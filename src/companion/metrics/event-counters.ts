@@ -5,9 +5,10 @@
  * Prometheus sees no increase in a series that first appears with the value 1, so every series that is likely to be
  * used is initialized to 0.
  */
+
 import { Counter, Histogram, Registry } from 'prom-client';
-import { causesWhere } from '../../core/reporting/placement-causes.js';
 import type { Cluster } from '../../config/cluster.js';
+import { causesWhere } from '../../core/reporting/placement-causes.js';
 import type { JournalEntry, PackageStatus } from '../../core/status.js';
 
 const MOVE_CAUSES = causesWhere(({ isMove }) => isMove);

@@ -1,8 +1,9 @@
 /** The metrics of link quality: the paths that end on this node, and the speed, errors and switch ports of its NICs. */
-import { isTargetPath, measuredPaths, type MeasuredPath, type ProbeCounters } from '../../render/measured-paths.js';
+
 import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { FaultPlace, LinkDetails, LinkFaultStatus } from '../../core/reporting/link-status.js';
 import type { NicStatus, NodeStatus } from '../../core/status.js';
+import { isTargetPath, measuredPaths, type MeasuredPath, type ProbeCounters } from '../../render/measured-paths.js';
 import {
   msToSeconds,
   stateSetSamples,

@@ -2,16 +2,17 @@
  * Exports the Prometheus metrics of one node (docs/operating/monitoring.md). No status value outlives its scrape, so an
  * unresponsive daemon shows as `baton_up 0` and never with stale health values.
  */
+
 import { Counter, Gauge, Registry } from 'prom-client';
 import type { DaemonStatus, JournalLine } from '../../core/reporting/daemon-status.js';
 import { ProbeCounters } from '../../render/measured-paths.js';
 import type { CompanionContext } from '../service.js';
+import { EventCounters } from './event-counters.js';
 import { LINK_METRICS, withMonotonicLoss } from './link-metrics.js';
 import { NIC_METRICS } from './nic-metrics.js';
 import { NODE_METRICS } from './node-metrics.js';
 import { PACKAGE_METRICS } from './package-metrics.js';
 import type { MetricSample } from './status-metric.js';
-import { EventCounters } from './event-counters.js';
 
 export interface Metrics {
   contentType: string;

@@ -1,6 +1,7 @@
 /** The metrics of this node's NICs, their ping targets and its networks. */
-import { networksDown } from '../../render/alarm/service-state.js';
+
 import type { NicStatus } from '../../core/status.js';
+import { networksDown } from '../../render/alarm/service-state.js';
 import {
   stateSetSamples,
   msToSeconds,

@@ -1,7 +1,8 @@
 /** The metrics of the daemon itself, its peers and its role in the cluster. */
+
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import { describeAlarms } from '../../render/alarm/describe.js';
 import { problemTexts } from '../../render/diagnosis/diagnose.js';
-import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import { stateSetSamples, msToSeconds, type StatusMetric, type MetricSample } from './status-metric.js';
 
 function single(name: string, help: string, getValue: (daemon: DaemonStatus) => MetricSample[1]): StatusMetric {

@@ -2,12 +2,13 @@
  * The metrics of packages, their health checks and their programs. Every node reports all packages, but only its own
  * programs.
  */
+
 import type { Cluster } from '../../config/cluster.js';
-import { failingWeightedCheck, serviceStates } from '../../render/alarm/service-state.js';
-import { causeTraits } from '../../core/reporting/placement-causes.js';
 import { needsManualFencing } from '../../core/membership/fencing/exclusive.js';
-import type { PackageStatus, ProgramStatus } from '../../core/status.js';
+import { causeTraits } from '../../core/reporting/placement-causes.js';
 import type { PortTotals } from '../../core/reporting/status-details.js';
+import type { PackageStatus, ProgramStatus } from '../../core/status.js';
+import { failingWeightedCheck, serviceStates } from '../../render/alarm/service-state.js';
 import { stateSetSamples, type MetricLabels, type StatusMetric, type MetricSample } from './status-metric.js';
 
 const PACKAGE_STATES = ['running', 'starting', 'halting', 'halted', 'failed', 'unclean'] as const;

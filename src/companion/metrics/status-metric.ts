@@ -1,7 +1,8 @@
 /** Defines a metric that is computed from the daemon's status at each scrape. */
-import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
+
 import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../../core/base/time.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 
 export type MetricLabels = Record<string, string>;
 

@@ -1,4 +1,5 @@
 /** Tells a package that has changed its node from one that has started again in place. */
+
 import { causeTraits } from '../../core/reporting/placement-causes.js';
 import type { PackageStatus } from '../../core/status.js';
 

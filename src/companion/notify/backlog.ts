@@ -2,6 +2,7 @@
  * Compares the messages in an outbox with the present problems, so that a receiver that was out of reach gets no outdated
  * news. It treats single events and incidents alike. This file has no clock and does no I/O.
  */
+
 import { cannotNotify, onlineNodeNames } from '../../render/alarm/heard.js';
 import type { NotificationMessage } from './message.js';
 import { queuedMessages, type MessageNote, type MessageSubject, type Outbox } from './outbox.js';

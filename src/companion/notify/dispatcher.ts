@@ -2,14 +2,15 @@
  * Delivers the messages in the outboxes. Each receiver is served independently, so that a hung receiver does not delay
  * the others.
  */
+
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { pluralize } from '../../render/text/words.js';
-import type { CompanionEvent } from '../../core/reporting/daemon-status.js';
 import type { Package } from '../../config/cluster.js';
+import { tracksAlerts } from '../../config/model/notification.js';
 import { isDeepEqual } from '../../core/base/equality.js';
 import type { Ms } from '../../core/base/time.js';
-import { tracksAlerts } from '../../config/model/notification.js';
+import type { CompanionEvent } from '../../core/reporting/daemon-status.js';
+import { pluralize } from '../../render/text/words.js';
 import { COMPANION_SHUTDOWN_TIMEOUT_MS } from '../protocol.js';
 import type { CompanionContext } from '../service.js';
 import { ALERT_REFRESH_MS } from './format/alerts.js';

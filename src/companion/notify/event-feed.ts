@@ -1,4 +1,5 @@
 /** Buffers the events of this node that the notifier has not processed yet. */
+
 import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises';
 import type { Control } from '../../client/control.js';
 import type { JournalLine } from '../../core/reporting/daemon-status.js';

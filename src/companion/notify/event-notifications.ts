@@ -2,15 +2,16 @@
  * Selects the events that deserve a notification. Each of them is either logged on only one node, or names the node
  * that must send the notification.
  */
-import { serviceStates } from '../../render/alarm/service-state.js';
-import type { JournalLine } from '../../core/reporting/daemon-status.js';
+
 import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
-import { lookUpCode, nicStateLabel } from '../../render/events/states.js';
+import { shellWord } from '../../config/shell-quote.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import type { NodeStatus } from '../../core/status.js';
+import { serviceStates } from '../../render/alarm/service-state.js';
+import { lookUpCode, nicStateLabel } from '../../render/events/states.js';
 import { findArrival, type SeenPlacements } from './arrival.js';
 import type { NotificationContent } from './message.js';
 import { impactText } from './wording.js';
-import { shellWord } from '../../config/shell-quote.js';
 
 /** The state that must be remembered from earlier events. */
 export interface StateFromEarlierEvents {

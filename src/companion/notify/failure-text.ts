@@ -1,4 +1,5 @@
 /** Words a failed delivery, with a remedy if the cause lies in the setup of this host. */
+
 import { existsSync } from 'node:fs';
 import type { NotifyDestination } from '../../config/model/notification.js';
 

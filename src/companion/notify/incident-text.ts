@@ -1,4 +1,5 @@
 /** Composes the subject and the text of a message about an incident. */
+
 import type { NodeStatus } from '../../core/status.js';
 import { serviceStates } from '../../render/alarm/service-state.js';
 import { traitsOf } from '../../render/diagnosis/fact.js';

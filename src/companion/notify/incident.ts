@@ -1,4 +1,5 @@
 /** Defines an incident, which is a group of related problems. It is stored in notify.json, with wall clock times. */
+
 import type { Failover } from '../../client/notification.js';
 import type { NotifyEvent, Severity } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/base/time.js';

@@ -2,13 +2,14 @@
  * Groups the tracker's problems into incidents for one receiver. Every critical problem and its end get a message, whereas
  * related warnings share one. Grouping may delay a problem, but never hides one that lasts. Times are wall clock times.
  */
+
 import { SEVERITIES, type Severity } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/base/time.js';
 import type { NodeStatus } from '../../core/status.js';
 import { isNodeOnline } from '../../render/alarm/heard.js';
 import type { Condition } from './conditions.js';
-import type { Incident, IncidentMember, IncidentReport, Occurrence } from './incident.js';
 import { causeRank, isRootCause, raisedWording, recoveredWording } from './incident-text.js';
+import type { Incident, IncidentMember, IncidentReport, Occurrence } from './incident.js';
 import {
   createMessage,
   hashId,

@@ -1,9 +1,10 @@
 /** Creates and words the notification messages, whose fields `client/notification.ts` defines. */
+
 import { createHash } from 'node:crypto';
 import type { NotificationContent, NotificationMessage } from '../../client/notification.js';
-import { pluralize } from '../../render/text/words.js';
-import { escapeControlCharacters } from '../../config/reading/characters.js';
 import { NOTIFY_EVENTS, SEVERITIES, type Severity } from '../../config/model/notify-events.js';
+import { escapeControlCharacters } from '../../config/reading/characters.js';
+import { pluralize } from '../../render/text/words.js';
 
 export type { NotificationContent, NotificationMessage };
 

@@ -2,14 +2,16 @@
  * Decides which messages each receiver gets: single events for programs, and incidents for people. This file has no clock and does no
  * I/O, so that the tests can run it against the simulator.
  */
-import type { JournalLine } from '../../core/reporting/daemon-status.js';
+
 import { tracksAlerts, type Notification } from '../../config/model/notification.js';
 import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
 import type { Ms } from '../../core/base/time.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import type { NodeStatus } from '../../core/status.js';
 import { findArrival, type SeenPlacements } from './arrival.js';
 import { reviewBacklog } from './backlog.js';
 import { currentConditions } from './conditions.js';
+import type { Incident, Occurrence } from './incident.js';
 import {
   GROUPING_DELAY_MAX_MS,
   GROUPING_DELAY_MS,
@@ -17,7 +19,6 @@ import {
   Incidents,
   restoreIncident,
 } from './incidents.js';
-import type { Incident, Occurrence } from './incident.js';
 import { createMessage, type MessageOrigin, type NotificationContent, type NotificationMessage } from './message.js';
 import { isSubscribedTo, withdrawMessage, type MessageSubject, type Outbox } from './outbox.js';
 import type { Receiver } from './receiver.js';

@@ -2,6 +2,7 @@
  * Queues the messages for one receiver, and decides when they may be sent according to its filters, rate limit and
  * digest setting. The outbox is plain data, and its times are wall clock times.
  */
+
 import { DEFAULT_NOTIFY_RATE_LIMIT, type NotifyFilter } from '../../config/model/notification.js';
 import { COPY_PROBLEM_EVENTS, NOTIFY_EVENTS, SEVERITIES, type NotifyEvent } from '../../config/model/notify-events.js';
 import { pluralize } from '../../render/text/words.js';

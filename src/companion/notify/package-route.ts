@@ -1,4 +1,5 @@
 /** Finds out whether a delivery has failed only because this node is the standby of a package that supplies the route. */
+
 import { createSocket } from 'node:dgram';
 import { BlockList, isIP } from 'node:net';
 import type { Package } from '../../config/cluster.js';

@@ -1,12 +1,14 @@
 /** Names the receivers that are configured under `notify`, and sends one message to one receiver. */
+
 import { basename } from 'node:path';
-import { escapeControlCharacters } from '../../config/reading/characters.js';
 import type { NotifyDestination, Notification } from '../../config/model/notification.js';
-import { parseServerUrl } from '../../config/values/server-url.js';
+import { escapeControlCharacters } from '../../config/reading/characters.js';
 import { receiverSecrets } from '../../config/redaction/secrets.js';
+import { parseServerUrl } from '../../config/values/server-url.js';
 import { backOffDelayMs } from '../../core/base/back-off.js';
 import type { Ms } from '../../core/base/time.js';
 import { REDACTED_PLACEHOLDER } from '../../core/configured/secret.js';
+import { describeDeliveryError } from './failure-text.js';
 import { truncateText, type NotificationMessage } from './message.js';
 import {
   AccessDeniedError,
@@ -14,7 +16,6 @@ import {
   PartialDeliveryError,
   UnconfirmedDeliveryError,
 } from './transport/rejected.js';
-import { describeDeliveryError } from './failure-text.js';
 
 /**
  * A configured receiver with its name, such as `webhook hooks.example.com`. The name contains no secret, and stays the

@@ -1,4 +1,5 @@
 /** Schedules the retries that take minutes or hours. They are stored in the outbox, with wall clock times. */
+
 import { backOffDelayMs } from '../../core/base/back-off.js';
 import type { Ms } from '../../core/base/time.js';
 import { hashId, type NotificationMessage } from './message.js';

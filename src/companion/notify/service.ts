@@ -2,16 +2,17 @@
  * The companion service for `notify`. It follows the event log and the status, asks the notifier which messages to
  * send, and dispatches them.
  */
+
 import { readFileSync } from 'node:fs';
 import { Control } from '../../client/control.js';
-import type { CompanionEvent } from '../../core/reporting/daemon-status.js';
 import type { Package } from '../../config/cluster.js';
+import type { CompanionEvent } from '../../core/reporting/daemon-status.js';
 import type { NodeStatus } from '../../core/status.js';
-import type { CompanionContext, CompanionService } from '../service.js';
 import { consoleUrls } from '../console/address.js';
+import type { CompanionContext, CompanionService } from '../service.js';
+import { NotificationDispatcher } from './dispatcher.js';
 import { EventFeed } from './event-feed.js';
 import { Notifier } from './notifier.js';
-import { NotificationDispatcher } from './dispatcher.js';
 import { namedReceivers } from './receiver.js';
 import { isRecentEnoughToNotify, NotifyStateStore } from './store.js';
 

@@ -2,8 +2,9 @@
  * Turns the tracker's problems into single events: one message when a problem begins, and one when it ends. Programs and
  * pagers depend on their events, fields and IDs.
  */
-import type { JournalLine } from '../../core/reporting/daemon-status.js';
+
 import { COPY_PROBLEM_EVENTS, NOTIFY_EVENTS } from '../../config/model/notify-events.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import type { NodeStatus } from '../../core/status.js';
 import type { SeenPlacements } from './arrival.js';
 import { FAILOVER_TAKES_MS, lastNodeOutage, type Condition } from './conditions.js';

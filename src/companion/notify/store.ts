@@ -2,14 +2,15 @@
  * Persists `notify.json` in the state directory: the position in the event log, the problems that were reported, and
  * the queued messages.
  */
+
 import { join } from 'node:path';
-import type { JournalLine } from '../../core/reporting/daemon-status.js';
+import { readRegularFile } from '../../config/reading/bounded-file.js';
 import { replaceFile } from '../../config/replace-file.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import { hashId } from './message.js';
 import type { IncidentGroupingState } from './notifier.js';
 import type { Outbox } from './outbox.js';
 import { emptySingleEventState, type SingleEventState } from './single-events.js';
-import { readRegularFile } from '../../config/reading/bounded-file.js';
 
 export interface NotifyState {
   /** The last event log entry that was read. */

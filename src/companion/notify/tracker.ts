@@ -2,9 +2,10 @@
  * Decides for all receivers that a problem began, got worse or ended, and which node reports it. Every node tracks the
  * problems that it sees, so that it can take the place of the sender. This file has no clock and does no I/O.
  */
-import type { JournalLine } from '../../core/reporting/daemon-status.js';
+
 import { packageVersion } from '../../config/version.js';
 import type { Ms } from '../../core/base/time.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import type { NodeStatus } from '../../core/status.js';
 import { cannotNotify, isNodeOnline, onlineNodeNames } from '../../render/alarm/heard.js';
 import { hasNodeAlarm, isOutageOver, networksDown, type OutageProof } from '../../render/alarm/service-state.js';

@@ -1,4 +1,5 @@
 /** Composes the phrases about outages and recoveries that single events and incidents share. */
+
 import type { Ms } from '../../core/base/time.js';
 import type { NodeStatus } from '../../core/status.js';
 import { effectWithoutPackages } from '../../render/alarm/describe.js';

@@ -1,6 +1,7 @@
 /** Determines where a health check connects to. */
-import type { CheckTarget } from '../cluster.js';
+
 import { destinationOfCheck } from '../../core/configured/check-kinds.js';
+import type { CheckTarget } from '../cluster.js';
 
 export interface CheckEndpoint {
   /** A host name, or an IP address without brackets. */

@@ -1,4 +1,5 @@
 /** One entry of a package's `copy` list: a directory that is copied from the active node to the package's other nodes. */
+
 import type { Ms } from '../../core/base/time.js';
 
 export interface CopyJob {

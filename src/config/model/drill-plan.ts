@@ -1,4 +1,5 @@
 /** Defines a package's `drill` settings, which schedule test moves to a standby and back. */
+
 import type { Ms } from '../../core/base/time.js';
 
 export const WEEKDAYS = ['mon', 'tue', 'wed', 'thu', 'fri', 'sat', 'sun'] as const;

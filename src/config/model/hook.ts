@@ -1,4 +1,5 @@
 /** Defines a package's hooks: commands that run when the package changes its state on a node. */
+
 import type { Ms } from '../../core/base/time.js';
 
 export const HOOK_STATES = ['active', 'standby', 'fault', 'stop'] as const;

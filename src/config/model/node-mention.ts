@@ -1,8 +1,9 @@
 /** Finds a node's addresses and name in health checks. A check that tests one node has the same result on all of them. */
+
+import { commandOfCheck } from '../../core/configured/check-kinds.js';
 import type { CheckTarget, ClusterNode } from '../cluster.js';
 import { parseAddress } from '../values/address.js';
 import { endpointOfCheck } from './check-endpoint.js';
-import { commandOfCheck } from '../../core/configured/check-kinds.js';
 
 export const ADDRESS_IN_TEXT = /(?<![\d.])\d+(?:\.\d+){3}(?!\.?\w)|(?<![\w:])[\da-f]*:[\da-f]*:[\da-f:]*(?![\w.])/gi;
 const LOOPBACK_IN_TEXT = /\blocalhost\b|\b127\.0\.0\.1\b|(?<![\w:])::1\b/;

@@ -2,6 +2,7 @@
  * Defines the entries of `notify`, which say who is notified of which events. Settings with their default value are
  * absent, so that stating a default does not change the configuration's digest.
  */
+
 import type { Ms } from '../../core/base/time.js';
 import type { NotifyEvent, Severity, NotifyTopic } from './notify-events.js';
 

@@ -1,4 +1,5 @@
 /** Defines the addresses and routes that a hosting provider directs to a server when its API is asked to. */
+
 import type { Ms } from '../../core/base/time.js';
 
 /** The providers for which baton ships commands, which are in `drivers/provider`. */

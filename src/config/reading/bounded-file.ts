@@ -2,6 +2,7 @@
  * Reads files in bounded time and memory, even if a path names a pipe or a device. Every function throws a
  * `NodeJS.ErrnoException`. docs/reference/limits.md lists the limits.
  */
+
 import { closeSync, constants, fstatSync, openSync, readSync, type Stats } from 'node:fs';
 import { open } from 'node:fs/promises';
 

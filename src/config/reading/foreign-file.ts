@@ -2,6 +2,7 @@
  * Recognizes another program's configuration that was passed as baton's configuration file, and points to the
  * documentation of baton's format.
  */
+
 import { shellWord } from '../shell-quote.js';
 
 const QUICK_START_HINT = 'baton uses its own format, which is described in docs/reference/configuration.md';

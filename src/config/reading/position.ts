@@ -1,4 +1,5 @@
 /** Finds the line and column of a key path in the YAML text. */
+
 import { isMap, isNode, isPair, isSeq, type Document, type LineCounter, type Node, type Pair } from 'yaml';
 import type { ConfigKeyPath, ConfigFinding, LocatedConfigProblem } from '../problem.js';
 import { formatKeyPath } from '../problem.js';

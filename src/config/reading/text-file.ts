@@ -2,6 +2,7 @@
  * Reads text files as editors save them: in UTF-8 or UTF-16, with or without a byte order mark, and with any system's
  * line endings.
  */
+
 import { closeSync, openSync } from 'node:fs';
 import { MIB, READ_WITHOUT_WAITING, readOpenFile } from './bounded-file.js';
 

@@ -1,4 +1,5 @@
 /** Limits the size and nesting of YAML, each before the step of parsing whose cost depends on it. */
+
 import {
   CST,
   isAlias,

@@ -2,6 +2,7 @@
  * Keeps secrets out of the messages about an invalid configuration, which reach the log and other nodes. The line and
  * column still identify the place.
  */
+
 import { REDACTED_PLACEHOLDER, holdsCredential } from '../../core/configured/secret.js';
 import { closestMatch, describeConfigValue, type ConfigKeyPath } from '../problem.js';
 import { CONFIG_FILE_SECRECY_RULES, USER_CHOSEN_KEY_WILDCARD, type SecrecyRule } from '../secret-fields.js';

@@ -2,8 +2,21 @@
  * Redacts the configuration's passwords in recordings, archives and replies, and warns if other users can read the
  * file.
  */
+
 import { statSync } from 'node:fs';
 import { unescape } from 'node:querystring';
+import { commandOfCheck, destinationOfCheck } from '../../core/configured/check-kinds.js';
+import {
+  REDACTED_PLACEHOLDER,
+  holdsCredential,
+  isSecret,
+  secretValues,
+  secretsInUrls,
+  secretsInArgument,
+  redactUrlQuery,
+} from '../../core/configured/secret.js';
+import { fenceAgentName, fenceAgentSecrets } from '../../core/membership/fencing/fence-agent.js';
+import { programsInStartOrder } from '../../core/placement/programs.js';
 import type { Arbiter, HealthCheck, Cluster, FenceAgent, Package, PackageResource } from '../cluster.js';
 import { configuredChecks } from '../configured-checks.js';
 import { configuredArbiter } from '../model/arbiter.js';
@@ -21,19 +34,7 @@ import {
   type Secrecy,
   type SecrecyRule,
 } from '../secret-fields.js';
-import { fenceAgentName, fenceAgentSecrets } from '../../core/membership/fencing/fence-agent.js';
-import { programsInStartOrder } from '../../core/placement/programs.js';
-import {
-  REDACTED_PLACEHOLDER,
-  holdsCredential,
-  isSecret,
-  secretValues,
-  secretsInUrls,
-  secretsInArgument,
-  redactUrlQuery,
-} from '../../core/configured/secret.js';
 import { shellWord } from '../shell-quote.js';
-import { commandOfCheck, destinationOfCheck } from '../../core/configured/check-kinds.js';
 
 /**
  * Returns the configuration with its secrets redacted. The state machine makes the same decisions with it, because no

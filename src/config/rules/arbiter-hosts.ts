@@ -2,10 +2,11 @@
  * Checks where a tie-breaker or etcd arbiter runs, based on its addresses. It must not depend on a node or virtual
  * IP whose fate it helps to decide.
  */
-import { configuredArbiter } from '../model/arbiter.js';
-import type { Cluster } from '../cluster.js';
-import type { ConfigKeyPath, ConfigFinding } from '../problem.js';
+
 import { arbiterHosts, hasVotingArbiter, nodesHostingArbiter } from '../../core/configured/arbiter-location.js';
+import type { Cluster } from '../cluster.js';
+import { configuredArbiter } from '../model/arbiter.js';
+import type { ConfigKeyPath, ConfigFinding } from '../problem.js';
 
 const ENDPOINTS: ConfigKeyPath = ['quorum', 'arbiter', 'etcd', 'endpoints'];
 const TIE_BREAKER_ADDRESS: ConfigKeyPath = ['quorum', 'arbiter', 'baton', 'address'];

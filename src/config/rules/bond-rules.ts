@@ -1,4 +1,5 @@
 /** Warns about `bondPorts: steer` on a network on which baton would never change a bond's port. */
+
 import type { Cluster, Net } from '../cluster.js';
 import type { ConfigFinding } from '../problem.js';
 

@@ -2,28 +2,29 @@
  * Checks that the sections of a syntactically valid configuration are consistent with each other. Each rule is one
  * function.
  */
+
+import { isRoutedNet } from '../../core/configured/routed.js';
 import { leaseMs } from '../../core/membership/leases/lease-duration.js';
 import { isLinkLocal, withZone } from '../../core/wire/ip.js';
-import { prefixContains, isHostPrefix, firstPrefixPerSubnet, whyNotHostAddressInSubnets } from '../values/address.js';
-import { checkPackageConstraints, indexPackages } from './package-constraints.js';
 import type { Cluster, ClusterNode, NodeNet, Package, IpPrefix, PingTarget } from '../cluster.js';
-import { checkHealthCheckNodes } from './check-rules.js';
-import { checkAddressLabels } from './label-rules.js';
-import { checkCopyJobs } from './copy-rules.js';
-import { checkDrainSettings } from './drain-rules.js';
-import { checkProbePorts } from './probe-port-rules.js';
-import { checkHooks } from './hook-rules.js';
-import { checkProviderAddresses } from './provider-rules.js';
-import { checkNodePriorities } from './priority-rules.js';
+import { createUnknownNameDescriber, type ConfigKeyPath, type ConfigFinding } from '../problem.js';
+import { prefixContains, isHostPrefix, firstPrefixPerSubnet, whyNotHostAddressInSubnets } from '../values/address.js';
 import { formatConfigDuration } from '../values/duration.js';
 import { checkArbiterOnFloatingAddress } from './arbiter-hosts.js';
+import { checkHealthCheckNodes } from './check-rules.js';
+import { checkCopyJobs } from './copy-rules.js';
+import { checkDrainSettings } from './drain-rules.js';
 import { checkFenceAgents } from './fence-parameters.js';
+import { checkHooks } from './hook-rules.js';
+import { checkAddressLabels } from './label-rules.js';
 import { checkFloatingMacs } from './macs.js';
+import { checkPackageConstraints, indexPackages } from './package-constraints.js';
+import { checkNodePriorities } from './priority-rules.js';
+import { checkProbePorts } from './probe-port-rules.js';
 import { checkPackagePrograms } from './program-rules.js';
+import { checkProviderAddresses } from './provider-rules.js';
 import { checkRoutedNets } from './routed-rules.js';
-import { isRoutedNet } from '../../core/configured/routed.js';
 import { whySerialTooSlow } from './serial-line.js';
-import { createUnknownNameDescriber, type ConfigKeyPath, type ConfigFinding } from '../problem.js';
 import { checkStorageSettings } from './storage-rules.js';
 
 const showPrefix = ({ address, prefixLength }: IpPrefix): string => `${address}/${prefixLength}`;

@@ -1,4 +1,5 @@
 /** Checks that a package with `drain` is one whose connections can stay on the old node during a planned move. */
+
 import { isLinkLocal } from '../../core/wire/ip.js';
 import type { Cluster, Package } from '../cluster.js';
 import type { ConfigFinding } from '../problem.js';

@@ -2,6 +2,7 @@
  * Checks the `fenceAgents` section without running any agent. Whether an agent supports its parameters is checked on
  * the hosts where it is installed.
  */
+
 import type { Cluster, FenceAgent } from '../cluster.js';
 import { unknownNameMessage, type ConfigKeyPath, type ConfigFinding } from '../problem.js';
 

@@ -1,4 +1,5 @@
 /** Checks that each hook names only nodes of its package. */
+
 import type { Cluster } from '../cluster.js';
 import type { ConfigFinding } from '../problem.js';
 

@@ -1,4 +1,5 @@
 /** Checks that the kernel accepts the label of each virtual IP on every interface that may hold the address. */
+
 import { ADDRESS_LABEL_MAX, labelOnInterface } from '../../core/configured/address-label.js';
 import type { Cluster, Package, PackageResource } from '../cluster.js';
 import type { ConfigFinding } from '../problem.js';

@@ -2,6 +2,7 @@
  * Checks the MAC addresses of virtual IPs. Each must be locally administered and be used by only one package on
  * one network.
  */
+
 import { isMacvlanName, macvlanName } from '../../core/wire/macvlan.js';
 import type { Cluster } from '../cluster.js';
 import type { ConfigKeyPath, ConfigFinding } from '../problem.js';

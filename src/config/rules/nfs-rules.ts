@@ -1,4 +1,5 @@
 /** Warns about packages of the kernel's NFS server whose clients would get errors or lose their locks in a failover. */
+
 import { basename } from 'node:path';
 import type { Cluster, Package, PackageProgram, PackageResource } from '../cluster.js';
 import type { ConfigFinding } from '../problem.js';

@@ -1,4 +1,5 @@
 /** Checks a package's `dependsOn` and `excludes`. Together with its `weight`, they must be satisfiable on some node. */
+
 import type { Cluster, Package } from '../cluster.js';
 import type { ConfigKeyPath, ConfigFinding } from '../problem.js';
 

@@ -1,4 +1,5 @@
 /** Checks `nodePriorities`, the weights of health checks, and `failbackDelay`. */
+
 import type { Cluster, Package } from '../cluster.js';
 import type { ConfigFinding } from '../problem.js';
 

@@ -1,4 +1,5 @@
 /** Checks that each probe port belongs to one package, and that the gate can guard it. */
+
 import type { Cluster, Package } from '../cluster.js';
 import type { ConfigFinding } from '../problem.js';
 

@@ -1,4 +1,5 @@
 /** Checks that each provider address is listed once, and that the provider can tell the nodes of its package apart. */
+
 import type { Cluster, Package } from '../cluster.js';
 import type { ProviderAddress, ShippedProvider } from '../model/provider-address.js';
 import type { ConfigFinding } from '../problem.js';

@@ -2,6 +2,7 @@
  * A node cannot be named `arbiter`, because faults, the simulator and `baton why` use that word for the tie-breaker. batond itself
  * calls the tie-breaker `@arbiter`, so a cluster that already has such a node still starts and accepts other changes.
  */
+
 import type { Cluster } from '../cluster.js';
 import { ClusterFileError, type ConfigFinding } from '../problem.js';
 

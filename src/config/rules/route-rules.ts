@@ -2,6 +2,7 @@
  * Finds the `route` resources that no kernel can accept. Such a route fails its whole package on every node. The syntax
  * is left to `ip` (`host/programs/route-syntax.ts`).
  */
+
 import { isLinkLocal } from '../../core/wire/ip.js';
 import type { Cluster } from '../cluster.js';
 import { routeOfResource } from '../host-commands.js';

@@ -1,4 +1,5 @@
 /** Checks that routed networks use none of the features that need a shared layer 2 segment. */
+
 import { isRoutedNet, routedNetOf } from '../../core/configured/routed.js';
 import type { Cluster, ClusterNode, Net } from '../cluster.js';
 import { NEWER_RULE, type ConfigFinding, type ConfigKeyPath } from '../problem.js';

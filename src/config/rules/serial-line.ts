@@ -3,6 +3,7 @@
  * renewal sends three messages over it in turn (the coordinator's append, the reply and the lease grant), and the line
  * may be busy for only half of the time.
  */
+
 import type { Ms } from '../../core/base/time.js';
 import { leaseMs } from '../../core/membership/leases/lease-duration.js';
 import type { Cluster } from '../cluster.js';

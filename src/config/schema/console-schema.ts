@@ -1,4 +1,5 @@
 /** Defines the schema of the `console` section. */
+
 import * as z from 'zod';
 import { splitHostAndPort } from '../model/web-console.js';
 import * as field from './value-schemas.js';

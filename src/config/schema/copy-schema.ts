@@ -1,4 +1,5 @@
 /** Defines the schema of a package's `copy` list. */
+
 import type { z } from 'zod';
 import type { CopyJob } from '../model/copy-job.js';
 import * as field from './value-schemas.js';

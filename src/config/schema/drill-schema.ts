@@ -1,5 +1,5 @@
 /** Defines the schema of a package's `drill` section. */
-import { parseDurationWithDays, parseDuration } from '../values/duration.js';
+
 import {
   DRILL_NOTICE_DEFAULT_MS,
   DRILL_STAY_DEFAULT_MS,
@@ -7,6 +7,7 @@ import {
   WEEKDAYS,
   type DrillPlan,
 } from '../model/drill-plan.js';
+import { parseDurationWithDays, parseDuration } from '../values/duration.js';
 import * as field from './value-schemas.js';
 import { mapping } from './value-schemas.js';
 

@@ -1,4 +1,5 @@
 /** Defines the schema of a package's `hooks`. */
+
 import * as z from 'zod';
 import { HOOK_STATES, type Hook } from '../model/hook.js';
 import { parseDuration } from '../values/duration.js';

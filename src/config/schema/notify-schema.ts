@@ -1,4 +1,5 @@
 /** Defines the schema of the `notify` section. */
+
 import * as z from 'zod';
 import {
   DEFAULT_NOTIFY_RATE_LIMIT,

@@ -1,4 +1,5 @@
 /** Defines the schema of a package's `providerAddresses`. */
+
 import type * as z from 'zod';
 import { SHIPPED_PROVIDERS, type ProviderAddress } from '../model/provider-address.js';
 import { isHostPrefix, parseAddress, parsePrefix } from '../values/address.js';

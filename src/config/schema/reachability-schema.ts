@@ -1,4 +1,5 @@
 /** Defines the schema of a package's `ports` and `reachability`. */
+
 import { z } from 'zod';
 import type { ListedPort, OutsideCheck, Reachability } from '../cluster.js';
 import { endpointOfUrl, loopbackAddresses, type CheckEndpoint } from '../model/check-endpoint.js';

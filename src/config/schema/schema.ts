@@ -2,19 +2,20 @@
  * Defines the schema of the configuration file: every key with its type and default. Rules that span several keys are
  * in `consistency.ts`. Each value's message describes what would be valid, and is shown after "expected".
  */
+
 import * as z from 'zod';
+import { joinWithOr } from '../problem.js';
+import { parseDuration } from '../values/duration.js';
+import { parseTieBreakerAddress, TIE_BREAKER_ADDRESS_FORMAT } from '../values/tie-breaker-address.js';
 import { check } from './check-schema.js';
 import { webConsoleSchema } from './console-schema.js';
 import { copyJobSchema } from './copy-schema.js';
 import { drillPlanSchema } from './drill-schema.js';
 import { hookSchema } from './hook-schema.js';
 import { notificationSchema } from './notify-schema.js';
-import { joinWithOr } from '../problem.js';
-import { parseDuration } from '../values/duration.js';
 import { PROGRAM_KINDS, programSchemas } from './program-schema.js';
 import { providerAddressSchema } from './provider-schema.js';
 import { portsSchema, reachabilitySchema } from './reachability-schema.js';
-import { parseTieBreakerAddress, TIE_BREAKER_ADDRESS_FORMAT } from '../values/tie-breaker-address.js';
 import * as field from './value-schemas.js';
 import {
   unionSchemaByValueType,

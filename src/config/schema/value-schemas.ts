@@ -2,10 +2,11 @@
  * Defines the schemas of single values in the configuration file. Each message describes what would be valid, and is
  * shown after "expected".
  */
+
 import * as z from 'zod';
+import { joinWithOr } from '../problem.js';
 import { parseAddress, parsePrefix } from '../values/address.js';
 import { parseDuration } from '../values/duration.js';
-import { joinWithOr } from '../problem.js';
 
 // Disable Zod's compilation of a validator per mapping, which takes longer than validating one file without it.
 z.config({ jitless: true });

@@ -1,6 +1,7 @@
 /** An IP address from the configuration file in canonical form, so that equal addresses are equal strings. */
-import ip6addr, { type Addr } from 'ip6addr';
+
 import { isIP } from 'node:net';
+import ip6addr, { type Addr } from 'ip6addr';
 import type { IpPrefix } from '../cluster.js';
 
 export interface PlainAddress {

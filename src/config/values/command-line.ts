@@ -1,4 +1,5 @@
 /** Turns a command line, as it is typed into a shell, into the list that the configuration file uses. */
+
 import { existsSync } from 'node:fs';
 import { stringifyPortableYaml } from '../portable-yaml.js';
 

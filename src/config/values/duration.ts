@@ -2,6 +2,7 @@
  * Parses and formats the durations in the configuration file, such as `200ms`, `1s`, `5m` and `2h`. Long durations may
  * also be given in days, such as `30d`.
  */
+
 import type { Ms } from '../../core/base/time.js';
 
 const UNIT: Record<string, Ms> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };

@@ -1,4 +1,5 @@
 /** The address at which the nodes reach a tie-breaker: a host name or IP address, with an optional TCP port. */
+
 import { parseAddress } from './address.js';
 
 export interface TieBreakerAddress {

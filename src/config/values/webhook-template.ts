@@ -1,4 +1,5 @@
 /** Validates and fills in the `template` of a webhook, in which `{{name}}` stands for a field of the message. */
+
 import type { TemplateContentType } from '../model/notification.js';
 
 const TEMPLATE_FIELDS = [

@@ -2,6 +2,7 @@
  * Defines how baton avoids a node or an interface after a fault. A stage stores a `Hold` for whatever it avoids for a
  * time, and reports everything that it avoids as an `Avoidance`.
  */
+
 import { backOffDelayMs } from './back-off.js';
 import type { Ms } from './time.js';
 

@@ -1,4 +1,5 @@
 /** Computes every delay that doubles: before a retry, before a repair, and before a node or an interface is used again. */
+
 import type { Ms } from './time.js';
 
 const TIMES_UNTIL_ALARM = 3;

@@ -3,6 +3,7 @@
  * program reports and chunks of the cluster state also grows with the packages. A node therefore only records such
  * inputs as they arrive, and evaluates once for a whole batch. Only the interval depends on the size of the cluster.
  */
+
 import type { Package } from '../../config/cluster.js';
 import type { Ms } from './time.js';
 

@@ -1,4 +1,5 @@
 /** Finds items in constant time, so that a loop over all packages or addresses stays linear. */
+
 import type { Package } from '../../config/cluster.js';
 import { memoizeByObject } from './computed-once.js';
 

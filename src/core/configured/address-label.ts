@@ -1,4 +1,5 @@
 /** Adapts the label of a virtual IP to the interface that holds the address. */
+
 import type { Cluster } from '../../config/cluster.js';
 import { memoizeByObject } from '../base/computed-once.js';
 

@@ -1,4 +1,5 @@
 /** Determines from the configuration where a tie-breaker or etcd arbiter runs, and whether it may vote from there. */
+
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { memoizeByObject } from '../base/computed-once.js';
 import { formatIp, parseIp } from '../wire/ip.js';

@@ -2,6 +2,7 @@
  * Lists the properties of each kind of health check. A kind does not compile without a row here, and code that selects a
  * class of checks reads a trait instead of listing kinds.
  */
+
 import type { CheckTarget, CommandLine } from '../../config/cluster.js';
 import type { Ms } from '../base/time.js';
 

@@ -1,4 +1,5 @@
 /** Determines the networks through which clients reach a package. */
+
 import type { Cluster, Package } from '../../config/cluster.js';
 import { memoizeByObject } from '../base/computed-once.js';
 

@@ -1,4 +1,5 @@
 /** Finds the private heartbeat networks that have only two ends, as a direct cable between two servers does. */
+
 import type { Cluster } from '../../config/cluster.js';
 import { memoizeByObject } from '../base/computed-once.js';
 

@@ -1,4 +1,5 @@
 /** Finds the state that a node must discard when it switches to a new configuration file. */
+
 import type { Cluster } from '../../config/cluster.js';
 import { withZone } from '../wire/ip.js';
 

@@ -1,4 +1,5 @@
 /** Answers questions about routed networks, whose nodes share no layer 2 segment. */
+
 import type { Cluster, Package, PingTarget } from '../../config/cluster.js';
 import { TERMS_PER_SECOND } from './term-ranges.js';
 

@@ -4,6 +4,7 @@
  *
  *   term = (second * RANGES_PER_SECOND + position of the node) * TERMS_PER_RANGE + elections
  */
+
 import type { Cluster } from '../../config/cluster.js';
 
 export const TERMS_PER_RANGE = 1000;

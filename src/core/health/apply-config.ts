@@ -3,21 +3,22 @@
  * startup. Knowledge about the NICs, nodes and paths that are in both configurations is kept, so that the switch itself
  * marks nothing up or down.
  */
+
 import type { Cluster } from '../../config/cluster.js';
 import { isDeepEqual } from '../base/equality.js';
+import { findPackage } from '../base/lookup.js';
 import { namesRemovedFromConfig, retainEntries } from '../configured/removed-names.js';
 import { clearAlarm, clearAlarmsForRemovedSubjects } from '../reporting/journal.js';
 import { extendPeerTimeoutsAfterStall, scheduleHeartbeats } from './heartbeats/heartbeat-schedule.js';
-import { retainConfiguredLinks } from './link-details/readings.js';
-import type { NetState, NicState } from './interfaces/nic-state.js';
-import { recomputeNextPollDeadline } from './poller/poll-schedule.js';
-import { configuredNicNames } from './interfaces/nic-index.js';
-import { raiseNicSequenceNumbersToMax } from './sessions/session.js';
-import { retainConfiguredQuality } from './quality/quality.js';
 import { initialState } from './initial-state.js';
-import { nicKey, type HealthContext, type HealthState } from './state.js';
-import { findPackage } from '../base/lookup.js';
+import { configuredNicNames } from './interfaces/nic-index.js';
+import type { NetState, NicState } from './interfaces/nic-state.js';
+import { retainConfiguredLinks } from './link-details/readings.js';
+import { recomputeNextPollDeadline } from './poller/poll-schedule.js';
 import { restartWindow } from './poller/window.js';
+import { retainConfiguredQuality } from './quality/quality.js';
+import { raiseNicSequenceNumbersToMax } from './sessions/session.js';
+import { nicKey, type HealthContext, type HealthState } from './state.js';
 
 /** Migrates the health state from the configuration `before` to the new one, which is already in `context.env`. */
 export function applyConfig(context: HealthContext, before: Cluster): void {

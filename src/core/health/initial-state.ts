@@ -2,19 +2,20 @@
  * Builds the health stage's state at daemon startup, when no NIC has been observed and no peer has been received, so
  * everything is unverified.
  */
-import { clusterNameHash } from '../wire/poll.js';
+
 import { FAR_FUTURE, NEVER, type Ms } from '../base/time.js';
 import type { NodeEnvironment } from '../environment.js';
-import { bridgedNetName, nicsOnBridgedNet } from './poller/bridged.js';
+import { clusterNameHash } from '../wire/poll.js';
 import { initialChecksState } from './checks/check.js';
 import { scheduleHeartbeats } from './heartbeats/heartbeat-schedule.js';
-import { initialKeyState } from './sessions/keys.js';
 import { initialPeers } from './heartbeats/peer.js';
-import { NETS_POLLED_SIMULTANEOUSLY, updatePollDeadlineForNet } from './poller/poll-schedule.js';
 import { initialSerialState } from './heartbeats/serial.js';
-import { nicKey, type HealthState } from './state.js';
 import type { NetState, NicState } from './interfaces/nic-state.js';
+import { bridgedNetName, nicsOnBridgedNet } from './poller/bridged.js';
+import { NETS_POLLED_SIMULTANEOUSLY, updatePollDeadlineForNet } from './poller/poll-schedule.js';
 import { fullPollIntervalMs } from './poller/window.js';
+import { initialKeyState } from './sessions/keys.js';
+import { nicKey, type HealthState } from './state.js';
 
 const PHASES = 10;
 

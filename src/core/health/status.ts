@@ -1,10 +1,8 @@
 /** Builds the health stage's part of the node status. */
-import { findRenamedNic } from './interfaces/renamed-nics.js';
-import { bondStatus } from './bonds/bond.js';
-import { failbackHeldUntil, isAvoidedForLoss } from './interfaces/verdict.js';
+
 import { heldNic, type Avoidance } from '../base/avoidance.js';
-import { unpackNicHealth, unpackNicHealthReason } from '../wire/nic-report.js';
 import { NEVER, type Ms } from '../base/time.js';
+import type { NodeEnvironment } from '../environment.js';
 import type { PathTableStatus } from '../reporting/link-status.js';
 import type {
   Alarm,
@@ -17,25 +15,28 @@ import type {
   HeartbeatPathStatus,
   PeerStatus,
 } from '../status.js';
-import type { NodeEnvironment } from '../environment.js';
+import { unpackNicHealth, unpackNicHealthReason } from '../wire/nic-report.js';
+import { bondStatus } from './bonds/bond.js';
+import type { PeerState, HeartbeatPathState } from './heartbeats/peer-state.js';
+import { usesPublicHeartbeatFallback } from './heartbeats/reroute.js';
+import { configuredNicNames } from './interfaces/nic-index.js';
+import type { NetState, NicState } from './interfaces/nic-state.js';
+import { packetRates } from './interfaces/packet-rate.js';
+import { findRenamedNic } from './interfaces/renamed-nics.js';
+import { failbackHeldUntil, isAvoidedForLoss } from './interfaces/verdict.js';
+import { verdictLabel } from './interfaces/verdict.js';
+import { describeLink } from './link-details/readings.js';
 import { bridgedNetConfig, bridgedNetName } from './poller/bridged.js';
 import { receptionTimesInReport } from './poller/connectivity.js';
-import { keysStatus } from './sessions/keys.js';
-import { describeLink } from './link-details/readings.js';
-import { configuredNicNames } from './interfaces/nic-index.js';
-import { packetRates } from './interfaces/packet-rate.js';
+import { missedFramesThreshold, fullPollIntervalMs, pollGraceMs, worstNetFrameLossRate } from './poller/window.js';
 import { linkQualityStatus } from './quality/quality.js';
 import { withoutStartingPeers } from './quality/starting-peers.js';
 import { buildPathTable, describeTable } from './quality/table.js';
-import { usesPublicHeartbeatFallback } from './heartbeats/reroute.js';
+import { keysStatus } from './sessions/keys.js';
 import type { HealthState, HealthContextWithoutActions } from './state.js';
-import type { PeerState, HeartbeatPathState } from './heartbeats/peer-state.js';
-import type { NetState, NicState } from './interfaces/nic-state.js';
-import { isProbablyCutOff } from './targets/reach.js';
 import { isTargetAnswering } from './targets/contact.js';
+import { isProbablyCutOff } from './targets/reach.js';
 import { areArpOrNdpProbesFiltered } from './targets/target.js';
-import { verdictLabel } from './interfaces/verdict.js';
-import { missedFramesThreshold, fullPollIntervalMs, pollGraceMs, worstNetFrameLossRate } from './poller/window.js';
 
 export type HealthNicStatus = Omit<NicStatus, 'carrying' | 'locked'>;
 export type HealthNetStatus = Pick<NetStatus, 'name' | 'routed' | 'polling' | 'hearing' | 'quality'>;

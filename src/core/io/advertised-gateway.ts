@@ -1,4 +1,5 @@
 /** Recognizes the advertised routes that an interface failover cannot copy. */
+
 import type { Route } from '../input.js';
 
 /** The routing protocol number of router advertisements (RTPROT_RA in linux/rtnetlink.h). */

@@ -2,12 +2,13 @@
  * Defines the contract between baton and the two commands that move an address through a provider's API.
  * docs/configuring/cloud-providers.md describes it for the authors of such commands.
  */
+
 import type { ProviderAddress } from '../../config/model/provider-address.js';
 import type { RunAgentOptions } from '../action.js';
 import type { Ms } from '../base/time.js';
+import { secretsInCommand } from '../configured/secret.js';
 import type { AgentOutcome } from '../input.js';
 import { lastOutputLineAsErrorSuffix } from '../reporting/journal.js';
-import { secretsInCommand } from '../configured/secret.js';
 import type { Wording } from '../reporting/wording.js';
 
 /** The ID of each `run-agent` action for a provider command begins with this. */

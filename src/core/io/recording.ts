@@ -4,11 +4,12 @@
  * recording therefore neither needs nor contains the key. `simulation/replay` reads it back, and must reproduce the same
  * event log byte for byte.
  */
+
 import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../base/time.js';
+import type { RunningConfig } from '../configured/revision.js';
 import type { Input } from '../input.js';
 import type { NodeState } from '../node.js';
-import type { RunningConfig } from '../configured/revision.js';
 import type { JournalEntry } from '../status.js';
 import type { Cipher, HmacFunction } from '../wire/crypto.js';
 

@@ -7,6 +7,7 @@
  *
  * Everything that a relay permits is valid only while the gate's lease is, so it ends in the kernel if batond hangs.
  */
+
 import type { Cluster } from '../../config/cluster.js';
 import { findPackage } from '../base/lookup.js';
 import type { Ms } from '../base/time.js';

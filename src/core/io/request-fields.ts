@@ -2,6 +2,7 @@
  * The table of operator requests and their fields. The control socket, the decoder of forwarded requests and the simulator's
  * command parser all read it. The compiler checks it against the types in `request.ts`.
  */
+
 import { REPORTED_STATES, type ClusterRequest, type ConfigFileRequest, type OperatorRequest } from '../request.js';
 
 export type FieldType = 'text' | 'names' | 'switch' | 'duration' | 'state';

@@ -2,6 +2,7 @@
  * Owns the outcome of this stage's last step. The event log reports the differences from it, but it is not merely log
  * state: `knownCoordinator`, the disk test and the count of lost leases depend on it.
  */
+
 import type { Ms } from '../base/time.js';
 import type { ClusterState } from './replication/cluster-state.js';
 

@@ -2,27 +2,28 @@
  * Implements the coordinator's placement step, which compares the desired placements with the cluster state and
  * proposes at most one change.
  */
-import { nextHold } from '../base/avoidance.js';
+
 import { assert } from '../base/assert.js';
-import { logEvent, recordDecision } from '../reporting/journal.js';
-import * as health from '../health/health.js';
-import { formatStateVersion, type OperatorOverrides } from '../membership/replication/cluster-state.js';
-import * as membership from '../membership/membership.js';
-import type { Placements } from './candidates/eligibility.js';
-import { countMove, withUpdatedFailoverCounts } from './policies/damping.js';
-import { placementsEndingDrains } from './requests/drain-requests.js';
-import { withFailedPackagesDisabled } from './policies/failed-programs.js';
-import { withLockTimeRemainingUpdated } from './candidates/locks.js';
-import { buildClusterSnapshot, type ConditionDurationTracker } from './snapshot.js';
-import { withoutStalePackageNodePins } from './requests/request-planning.js';
-import { decidePlacements, type PlacementDecision } from './decision.js';
-import type { ClusterSnapshot, PlacementStageContext } from './state.js';
-import { answerFinishedOperatorTasks, planNewOperatorTasks, resetTasksForReplanning } from './requests/task.js';
-import type { PlacementVerdict } from './verdict.js';
-import { holdMovesForListeners } from './planned-moves/warning.js';
-import { explainPlacementCause } from './reporting/wording.js';
+import { nextHold } from '../base/avoidance.js';
 import { findPackage } from '../base/lookup.js';
+import * as health from '../health/health.js';
+import * as membership from '../membership/membership.js';
+import { formatStateVersion, type OperatorOverrides } from '../membership/replication/cluster-state.js';
+import { logEvent, recordDecision } from '../reporting/journal.js';
 import { describeReasons } from '../reporting/wording.js';
+import type { Placements } from './candidates/eligibility.js';
+import { withLockTimeRemainingUpdated } from './candidates/locks.js';
+import { decidePlacements, type PlacementDecision } from './decision.js';
+import { holdMovesForListeners } from './planned-moves/warning.js';
+import { countMove, withUpdatedFailoverCounts } from './policies/damping.js';
+import { withFailedPackagesDisabled } from './policies/failed-programs.js';
+import { explainPlacementCause } from './reporting/wording.js';
+import { placementsEndingDrains } from './requests/drain-requests.js';
+import { withoutStalePackageNodePins } from './requests/request-planning.js';
+import { answerFinishedOperatorTasks, planNewOperatorTasks, resetTasksForReplanning } from './requests/task.js';
+import { buildClusterSnapshot, type ConditionDurationTracker } from './snapshot.js';
+import type { ClusterSnapshot, PlacementStageContext } from './state.js';
+import type { PlacementVerdict } from './verdict.js';
 
 /** Runs the coordinator's placement step. Returns null if the cluster state cannot be changed now. */
 export function coordinatePlacements(

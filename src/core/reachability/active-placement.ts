@@ -1,15 +1,16 @@
 /** Determines where a package should be reachable now, and which nodes can observe it from outside. */
-import { isNetUp } from '../health/health.js';
+
 import { FAR_FUTURE, type Ms } from '../base/time.js';
-import { compareVersions } from '../membership/replication/cluster-state.js';
-import { storedClusterState } from '../membership/membership.js';
+import { isNetUp } from '../health/health.js';
 import { forwardingMs } from '../io/relay.js';
+import { storedClusterState } from '../membership/membership.js';
+import { isRelayed, drainingNodeOf } from '../membership/moves/move.js';
+import { compareVersions } from '../membership/replication/cluster-state.js';
 import type { ReportedPackageState } from '../wire/heartbeat-header.js';
 import { freshAttempts } from './attempts.js';
 import type { ProbedPackage } from './plan.js';
 import { freshConnections, freshCounts } from './port-state.js';
 import type { ActivePlacement, ReachabilityContext } from './state.js';
-import { isRelayed, drainingNodeOf } from '../membership/moves/move.js';
 
 /** Two observers tell a fault of the service from their own, and more would only add load. */
 const OBSERVERS_MAX = 2;

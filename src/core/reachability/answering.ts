@@ -1,7 +1,8 @@
 /** Decides whether an address still answers the clients of its service while one of its ports fails. */
-import { WINDOW_MS } from './client-counts.js';
-import { isHostPort } from '../reporting/host-ports.js';
+
 import type { Ms } from '../base/time.js';
+import { isHostPort } from '../reporting/host-ports.js';
+import { WINDOW_MS } from './client-counts.js';
 import type { ProbedPackage } from './plan.js';
 import { isDecisive, type PortState } from './port-state.js';
 

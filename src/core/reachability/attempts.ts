@@ -1,4 +1,5 @@
 /** Keeps the record of this node's attempts, which pings and checks have in common. */
+
 import { batchIntervalMs } from '../base/batching.js';
 import type { Ms } from '../base/time.js';
 import type { ProbeResult } from '../wire/reachability-report.js';

@@ -2,6 +2,7 @@
  * Lists the addresses of the cluster's own nodes, whose checks must not count as clients. A node tells its peers about
  * those that the configuration does not name, in a heartbeat part that lists them as text, separated by spaces.
  */
+
 import type { Cluster } from '../../config/cluster.js';
 import { memoizeByObject } from '../base/computed-once.js';
 import { isDeepEqual } from '../base/equality.js';

@@ -1,7 +1,8 @@
 /** Tells the health stage on which networks this node's clients complete their handshakes, and on which none does. */
+
 import { clientNetsByPackage } from '../configured/client-nets.js';
-import { findBlockedPath, setHandshakes } from '../health/quality/transport.js';
 import type { Handshakes } from '../health/quality/state.js';
+import { findBlockedPath, setHandshakes } from '../health/quality/transport.js';
 import type { ProbedPackage } from './plan.js';
 import type { PortState } from './port-state.js';
 import type { ReachabilityContext } from './state.js';

@@ -1,4 +1,5 @@
 /** Decides whether a move is optional, which means that it leaves a node that still serves clients and could make things worse. */
+
 import { causeTraits } from '../reporting/placement-causes.js';
 import type { PackageReachability, Trial } from './state.js';
 

@@ -6,6 +6,7 @@
  * which `derived-probes.ts` then weighs. It confirms a configured check if attempts arrive at the check's port and no
  * client is answered there or, where clients are not counted, if the check also fails on the active node.
  */
+
 import type { CheckTarget } from '../../config/cluster.js';
 import { NEVER, type Ms } from '../base/time.js';
 import type { ServicePort } from '../io/probe-io.js';

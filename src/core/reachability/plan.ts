@@ -1,13 +1,14 @@
 /** Derives the reachability probes from the configuration. Every node derives the same list, in the same order. */
+
 import type { CheckTarget, Cluster, OutsideCheck, Package, PackageResource } from '../../config/cluster.js';
-import { clientNetsByPackage } from '../configured/client-nets.js';
 import { memoizeByObject } from '../base/computed-once.js';
 import type { Ms } from '../base/time.js';
-import type { ServicePort } from '../io/probe-io.js';
+import { destinationOfCheck } from '../configured/check-kinds.js';
+import { clientNetsByPackage } from '../configured/client-nets.js';
 import { pingTargetsOf } from '../configured/routed.js';
 import { REDACTED_PLACEHOLDER, redactUrlQuery } from '../configured/secret.js';
+import type { ServicePort } from '../io/probe-io.js';
 import { formatIp, parseIp, isLinkLocal } from '../wire/ip.js';
-import { destinationOfCheck } from '../configured/check-kinds.js';
 
 /** A ping from one virtual IP to one target. */
 export interface PingProbe {

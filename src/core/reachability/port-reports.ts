@@ -2,10 +2,11 @@
  * Exchanges what the nodes know about the ports. The active node reports its verdicts. The others report their listeners
  * and connections, and repeat what is proven and what fails, so that a daemon that restarts learns it again.
  */
+
 import { isDeepEqual } from '../base/equality.js';
+import type { Ms } from '../base/time.js';
 import { setRecurringPart } from '../health/health.js';
 import { countDroppedInput } from '../health/state.js';
-import type { Ms } from '../base/time.js';
 import { PART_KIND } from '../wire/part.js';
 import { decodePortReport, encodePortReport, type PortReportEntry } from '../wire/port-report.js';
 import { requestRound } from './attempts.js';

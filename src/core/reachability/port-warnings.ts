@@ -2,6 +2,7 @@
  * Selects the ports for the alarm `port-unanswered`. Clients that are refused soon give up, which ends the verdict on their
  * port but not its fault. Only the alarm outlasts them, because the verdicts feed placement.
  */
+
 import type { PortEvidence } from '../reporting/status-details.js';
 import { portKey } from './port-state.js';
 import { RETIREMENT_MS, type ReachabilityContext } from './state.js';

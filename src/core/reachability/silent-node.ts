@@ -2,6 +2,7 @@
  * Finds out for how long a node keeps serving after its heartbeats have stopped. If only its daemon has died, its kernel
  * answers until the lease ends, and that time is not downtime. The result decides nothing.
  */
+
 import type { Ms } from '../base/time.js';
 import { probedPackages, isProbedIp } from './plan.js';
 import { ownAddressToward } from './return-path.js';

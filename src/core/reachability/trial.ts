@@ -2,6 +2,7 @@
  * Tracks the trial that follows an optional move. The old node served at least some clients, so during the trial the new
  * node has to show that it does too, and nobody has to confirm that it does not. A node that fails its trial is avoided.
  */
+
 import type { Package } from '../../config/cluster.js';
 import { nextHold } from '../base/avoidance.js';
 import { NEVER, type Ms } from '../base/time.js';

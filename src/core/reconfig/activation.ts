@@ -6,15 +6,9 @@
  * Safety does not depend on this file: a node that activates a configuration in a way that its cluster state does not
  * show has no lease (rule F3).
  */
+
 import { isDeepEqual } from '../base/equality.js';
-import { encodeRevisionReport, type RevisionReport } from '../wire/revision-report.js';
-import { setRecurringPart, sendToPeer } from '../health/health.js';
-import { PART_KIND } from '../wire/part.js';
 import type { Ms } from '../base/time.js';
-import { clearAlarm, logEvent, raiseAlarm } from '../reporting/journal.js';
-import { suspendedRevision } from '../membership/leases/lease-config.js';
-import * as membership from '../membership/membership.js';
-import { isBoundToQuorum } from '../membership/voters/quorum-switch.js';
 import {
   compareRevisions,
   runsRevision,
@@ -22,11 +16,18 @@ import {
   type Revision,
   type RunningConfig,
 } from '../configured/revision.js';
-import { hasReleasedOldConfigResources } from '../takeover/takeover.js';
 import type { NodeEnvironment } from '../environment.js';
-import { reachablePeers, saveRunningConfig, type ReconfigContext } from './state.js';
-import { loadConfigText } from './config-transfer.js';
+import { setRecurringPart, sendToPeer } from '../health/health.js';
+import { suspendedRevision } from '../membership/leases/lease-config.js';
+import * as membership from '../membership/membership.js';
 import { gaveUpFetchingRevision } from '../membership/peers/fitness-state.js';
+import { isBoundToQuorum } from '../membership/voters/quorum-switch.js';
+import { clearAlarm, logEvent, raiseAlarm } from '../reporting/journal.js';
+import { hasReleasedOldConfigResources } from '../takeover/takeover.js';
+import { PART_KIND } from '../wire/part.js';
+import { encodeRevisionReport, type RevisionReport } from '../wire/revision-report.js';
+import { loadConfigText } from './config-transfer.js';
+import { reachablePeers, saveRunningConfig, type ReconfigContext } from './state.js';
 
 /**
  * A coordinator grants no leases while it cannot fetch the configuration named in the cluster state. After this many

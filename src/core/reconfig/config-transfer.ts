@@ -5,13 +5,14 @@
  *   requested ──read-file──▶ read
  *                         └─▶ missing ──want──▶ another node ──chunks──▶ read-file, with the payload ──▶ read
  */
+
 import type { Action } from '../action.js';
-import { encodeConfigChunk, type ConfigChunk } from '../wire/transfer-message.js';
-import { retainEntries } from '../configured/removed-names.js';
-import { sendToPeer } from '../health/health.js';
 import type { Ms } from '../base/time.js';
-import type { Input } from '../input.js';
+import { retainEntries } from '../configured/removed-names.js';
 import type { ConfigReadResult, ConfigTextId } from '../configured/revision.js';
+import { sendToPeer } from '../health/health.js';
+import type { Input } from '../input.js';
+import { encodeConfigChunk, type ConfigChunk } from '../wire/transfer-message.js';
 import { resendIntervalMs, sendTransferMessage, type ReconfigContext, type CachedConfigText } from './state.js';
 
 const CHUNKS_PER_REQUEST = 8;

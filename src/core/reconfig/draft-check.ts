@@ -2,10 +2,11 @@
  * Rule F9: has the reachable nodes check a draft against their hosts and its arbiter, as `baton apply` does. The check
  * is repeated only when a daemon has started, so that a rejected file cannot become active at an arbitrary later time.
  */
-import { clearAlarm, raiseAlarm } from '../reporting/journal.js';
-import { peerInfo } from '../health/health.js';
-import type { ClusterConfigValidation, Draft } from '../configured/revision.js';
+
 import type { Ms } from '../base/time.js';
+import type { ClusterConfigValidation, Draft } from '../configured/revision.js';
+import { peerInfo } from '../health/health.js';
+import { clearAlarm, raiseAlarm } from '../reporting/journal.js';
 import { loadConfigText } from './config-transfer.js';
 import { isNodeReachable, type PassedDraft, type ReconfigContext } from './state.js';
 import { advanceValidation, beginValidation, listValidationProblems } from './validation.js';

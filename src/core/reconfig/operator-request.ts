@@ -3,15 +3,16 @@
  * coordinator answers, so a request also works from a node that runs a different configuration and knows no
  * coordinator.
  */
-import type { ConfigTransferMessage } from '../wire/transfer-message.js';
+
 import type { Ms } from '../base/time.js';
-import type { ConfigFileRequest, OperatorAnswer } from '../request.js';
 import {
   revisionNumber,
   runsRevision,
   type ClusterConfigValidation,
   type ConfigTextId,
 } from '../configured/revision.js';
+import type { ConfigFileRequest, OperatorAnswer } from '../request.js';
+import type { ConfigTransferMessage } from '../wire/transfer-message.js';
 import { recordCommittedRevision } from './activation.js';
 import { handleConfirmRevisionMessage, handleProposeMessage } from './proposal.js';
 import {

@@ -2,10 +2,11 @@
  * Follows planned moves during the probation period. A package does not run for a moment while it moves, which says nothing about the
  * new configuration. Such a move therefore pauses the package's probation instead of restarting it.
  */
-import { causeTraits } from '../reporting/placement-causes.js';
+
 import type { Ms } from '../base/time.js';
 import { compareVersions, type ClusterState } from '../membership/replication/cluster-state.js';
 import { placementReasons } from '../membership/replication/reasons.js';
+import { causeTraits } from '../reporting/placement-causes.js';
 import { isPackageRunningOnOwner } from './proposal.js';
 import type { ReconfigContext, RevisionProbationState, PackageProbationState } from './state.js';
 

@@ -6,25 +6,28 @@
  *   addresses released ──healthy for a while──▶ finished
  *                      └─not healthy within 10 s──▶ rolled back
  */
+
 import { isDeepEqual } from '../base/equality.js';
 import type { Ms } from '../base/time.js';
-import { logEvent, raiseAlarm } from '../reporting/journal.js';
+import { compareRevisions, runsRevision } from '../configured/revision.js';
+import type { NodeEnvironment } from '../environment.js';
+import { hasStoredVersion } from '../membership/elections/role.js';
 import { localConfigDigestAndLeaseExpiry, withoutRemovedPackages } from '../membership/leases/lease-config.js';
+import * as membership from '../membership/membership.js';
 import {
   compareVersions,
   type AppliedRevision,
   type ClusterState,
   type OperatorOverrides,
 } from '../membership/replication/cluster-state.js';
-import * as membership from '../membership/membership.js';
-import { isSwitchingToQuorum, whyQuorumIsNotReady } from '../membership/voters/quorum-switch.js';
-import { hasStoredVersion } from '../membership/elections/role.js';
+import { latestPossibleLeaseExpiry } from '../membership/replication/coordinator-progress.js';
 import { otherNodeNames, replyTimeoutMs, type CoordinatorState } from '../membership/state.js';
+import { isSwitchingToQuorum, whyQuorumIsNotReady } from '../membership/voters/quorum-switch.js';
 import { withPackageOverride } from '../placement/candidates/eligibility.js';
 import { isDisabledByFailure } from '../placement/policies/failed-programs.js';
-import { compareRevisions, runsRevision } from '../configured/revision.js';
-import type { NodeEnvironment } from '../environment.js';
+import { logEvent, raiseAlarm } from '../reporting/journal.js';
 import { recordCommittedRevision } from './activation.js';
+import { loadConfigText } from './config-transfer.js';
 import { trackPlannedMoves, isInPlannedMove, probationPausedMs } from './planned-moves.js';
 import {
   failoverCountsOf,
@@ -35,8 +38,6 @@ import {
 } from './proposal.js';
 import { reachablePeers, type ReconfigContext, type RevisionProbationState } from './state.js';
 import { beginValidation, advanceValidation } from './validation.js';
-import { loadConfigText } from './config-transfer.js';
-import { latestPossibleLeaseExpiry } from '../membership/replication/coordinator-progress.js';
 
 /**
  * The time allowed for the previous configuration text to reach all nodes. The rollback then proceeds without the nodes

@@ -9,32 +9,33 @@
  * This stage accepts its messages from every node of the cluster, whichever configuration that node runs. All other
  * messages are accepted only from nodes with the same configuration.
  */
-import { decodeConfigChunk, decodeTransferMessage, type ConfigTransferMessage } from '../wire/transfer-message.js';
-import { PART_KIND, type HeartbeatPart } from '../wire/part.js';
-import { decodeRevisionReport } from '../wire/revision-report.js';
-import { retainEntries } from '../configured/removed-names.js';
+
 import type { Ms } from '../base/time.js';
+import { retainEntries } from '../configured/removed-names.js';
+import { compareRevisions, revisionNumber, runsRevision, type RunningConfig } from '../configured/revision.js';
+import type { NodeEnvironment } from '../environment.js';
 import { isNicTrafficInput, type Input } from '../input.js';
 import { suspendedRevision } from '../membership/leases/lease-config.js';
 import * as membership from '../membership/membership.js';
-import { isSwitchingToQuorum } from '../membership/voters/quorum-switch.js';
 import { otherNodeNames } from '../membership/state.js';
-import { compareRevisions, revisionNumber, runsRevision, type RunningConfig } from '../configured/revision.js';
+import { isSwitchingToQuorum } from '../membership/voters/quorum-switch.js';
 import type { Alarm, DecisionExplanation, ConfigRevisionStatus } from '../status.js';
-import type { NodeEnvironment } from '../environment.js';
-import { beginConfigRequest, handleConfigRequestRefusal, advanceConfigRequests } from './operator-request.js';
+import { PART_KIND, type HeartbeatPart } from '../wire/part.js';
+import { decodeRevisionReport } from '../wire/revision-report.js';
+import { decodeConfigChunk, decodeTransferMessage, type ConfigTransferMessage } from '../wire/transfer-message.js';
 import {
   activateCommittedRevision,
   handleRevisionReport,
   publishRevisionReport,
   logConfigActivated,
 } from './activation.js';
+import { expireConfigTexts, handleChunk, handleChunkRequest, handleConfigRead } from './config-transfer.js';
 import { advanceDraft, handleDraftReport, withdrawDraft } from './draft.js';
+import { beginConfigRequest, handleConfigRequestRefusal, advanceConfigRequests } from './operator-request.js';
+import { coordinateConfigChange, configProbationTimeoutMs } from './probation.js';
 import { handleConfirmRevisionMessage, handleProposeMessage } from './proposal.js';
 import { sendTransferMessage, type ReconfigState, type ReconfigContext } from './state.js';
 import { answerValidationRequests, handleValidationRequest, handleValidationResult } from './validation.js';
-import { expireConfigTexts, handleChunk, handleChunkRequest, handleConfigRead } from './config-transfer.js';
-import { coordinateConfigChange, configProbationTimeoutMs } from './probation.js';
 
 export type { ReconfigState, ReconfigContext } from './state.js';
 

@@ -1,14 +1,7 @@
 /** Defines the state of the reconfig stage, as plain data. */
+
 import type { Action } from '../action.js';
-import type { StateVersion } from '../membership/replication/cluster-state.js';
-import { encodeTransferMessage, type ConfigTransferMessage } from '../wire/transfer-message.js';
-import type { RevisionReport } from '../wire/revision-report.js';
-import { peerInfo, sendToPeer } from '../health/health.js';
-import type { HealthState } from '../health/state.js';
 import type { Ms } from '../base/time.js';
-import type { MembershipState } from '../membership/membership.js';
-import { otherNodeNames } from '../membership/state.js';
-import type { ConfigFileRequest, OperatorAnswer } from '../request.js';
 import type {
   ConfigReadResult,
   NodeConfigValidation,
@@ -16,9 +9,17 @@ import type {
   RunningConfig,
   ConfigTextId,
 } from '../configured/revision.js';
+import type { NodeEnvironment } from '../environment.js';
+import { peerInfo, sendToPeer } from '../health/health.js';
+import type { HealthState } from '../health/state.js';
+import type { MembershipState } from '../membership/membership.js';
+import type { StateVersion } from '../membership/replication/cluster-state.js';
+import { otherNodeNames } from '../membership/state.js';
+import type { ConfigFileRequest, OperatorAnswer } from '../request.js';
 import type { Alarm, DecisionExplanation } from '../status.js';
 import type { TakeoverState } from '../takeover/takeover.js';
-import type { NodeEnvironment } from '../environment.js';
+import type { RevisionReport } from '../wire/revision-report.js';
+import { encodeTransferMessage, type ConfigTransferMessage } from '../wire/transfer-message.js';
 
 /** The local cache entry for a configuration text that has been requested. */
 export type CachedConfigText = { usedAt: Ms } & (

@@ -2,6 +2,7 @@
  * Defines the keys under which a stage stores its alarms. An alarm that is cleared under a misspelled key would never end,
  * so the type of a key follows from the alarm's code. Events and recordings contain the keys, so none may change.
  */
+
 import type { AlarmName } from './cause.js';
 
 /** A key that names what the alarm is about, such as an interface, a node or a package. */

@@ -2,12 +2,13 @@
  * Decides whether a package is up. The status, the alarms, the metrics, the console, the notifications and the uptime log
  * only map this record to their own values. The facts come from the state machine, or from a status of any version.
  */
+
+import type { Ms } from '../base/time.js';
+import type { PackageStatus, ProgramStatus, ProviderStatus, ReachabilityStatus } from '../status.js';
 import type { AlarmName } from './cause.js';
 import { isHostPort } from './host-ports.js';
 import { causeTraits } from './placement-causes.js';
-import type { PackageStatus, ProgramStatus, ProviderStatus, ReachabilityStatus } from '../status.js';
 import type { Doubt, SilenceDoubt } from './status-details.js';
-import type { Ms } from '../base/time.js';
 
 /** The kinds of reason why a package is not fully up. `changing` means that a start or stop is in progress. */
 export type PackageNotUpReason =

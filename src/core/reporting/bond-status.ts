@@ -1,4 +1,5 @@
 /** Defines the part of the node status that describes the ports of a bond. */
+
 import type { BondPortsMode } from '../../config/cluster.js';
 import type { LagPort } from '../input.js';
 import type { BondObservation } from '../io/bond-io.js';

@@ -3,10 +3,11 @@
  * them, so a misspelled code does not compile. A recording or cluster state written by another version of baton may
  * contain codes that are not listed here.
  */
-import type { HealthReason } from './nic-health.js';
-import type { PlacementCause } from './placement-causes.js';
+
 import type { OperatorRequest } from '../request.js';
 import type { AlarmFacts } from './alarm.js';
+import type { HealthReason } from './nic-health.js';
+import type { PlacementCause } from './placement-causes.js';
 
 /**
  * The causes of events about NICs, heartbeat paths, nodes and keys, as detected from the NICs' test frames and from

@@ -1,6 +1,7 @@
 /** Defines the data that the control socket returns: a daemon's status and the entries of its event log. */
-import type { CompanionServiceName } from './cause.js';
+
 import type { JournalEntry, NodeStatus } from '../status.js';
+import type { CompanionServiceName } from './cause.js';
 
 /** How late the engine thread woke up after its deadlines, over the last minute and since startup. */
 export interface WakeUpLatency {

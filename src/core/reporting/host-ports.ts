@@ -1,4 +1,5 @@
 /** Tells the host's own ports from those of a service, so that SSH and monitoring do not hide an outage. */
+
 import type { PortStatus } from './status-details.js';
 
 /** The usual ports of remote administration and monitoring, which answer on every address of a host. */

@@ -2,14 +2,15 @@
  * Provides the functions with which all stages log events, raise and clear alarms, and record recent decisions for
  * `baton why`.
  */
-import type { AlarmName, Cause } from './cause.js';
+
 import type { Action } from '../action.js';
 import type { Ms } from '../base/time.js';
-import type { Alarm, DecisionExplanation, JournalEntry, AlarmWords } from '../status.js';
-import { type AlarmFacts } from './alarm.js';
 import type { NodeEnvironment } from '../environment.js';
 import type { JournalEvent } from '../event-catalog.js';
+import type { Alarm, DecisionExplanation, JournalEntry, AlarmWords } from '../status.js';
 import type { AlarmKey } from './alarm-key.js';
+import { type AlarmFacts } from './alarm.js';
+import type { AlarmName, Cause } from './cause.js';
 
 /** The number of recent decisions to keep, which is enough for `baton why`. */
 const DECISIONS_KEPT = 100;

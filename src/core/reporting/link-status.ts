@@ -1,4 +1,5 @@
 /** Defines the part of the node status that describes the quality of links. */
+
 import type { Ms } from '../base/time.js';
 
 /**

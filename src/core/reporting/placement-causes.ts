@@ -3,6 +3,7 @@
  * having an entry here, and code that selects a class of causes reads a trait instead of listing them. `leaving.ts` has
  * the policy by which each cause chooses a destination.
  */
+
 import type { MoveOrder } from '../request.js';
 
 export interface CauseTraits {

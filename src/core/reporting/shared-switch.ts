@@ -1,7 +1,8 @@
 /** Finds interfaces that should back each other up, but that LLDP shows to be plugged into the same switch. */
+
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
-import type { LinkDetails, SwitchPort } from './link-status.js';
 import type { NodeStatus } from '../status.js';
+import type { LinkDetails, SwitchPort } from './link-status.js';
 import { isSameSwitch } from './switch-identity.js';
 
 export interface SharedSwitch {

@@ -1,6 +1,7 @@
 /** Defines the data behind those texts of the status that an alarm also states. `render/wording/status-details.ts` has the words. */
-import type { HealthReason, NicHealth } from './nic-health.js';
+
 import type { ServicePort } from '../io/probe-io.js';
+import type { HealthReason, NicHealth } from './nic-health.js';
 
 /** Why a node that does not report running the package may be serving it nevertheless. */
 export type SilenceDoubt =

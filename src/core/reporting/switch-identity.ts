@@ -2,6 +2,7 @@
  * Decides which LLDP neighbors are one switch. Neither field is enough alone: some switches send each port's own MAC
  * address as the chassis ID, and many keep their factory name.
  */
+
 import type { SwitchPort } from './link-status.js';
 
 const FACTORY_NAME =

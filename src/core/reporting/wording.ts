@@ -2,12 +2,13 @@
  * Defines how the state machine obtains sentences. It decides on data alone, but its outputs have text fields that
  * released programs and peers read. `render/wording` fills them, and nothing in the core looks at the result.
  */
-import type { Avoidance } from '../base/avoidance.js';
+
 import type { CheckTarget } from '../../config/cluster.js';
-import type { AlarmFacts, AlarmPlace } from './alarm.js';
-import type { Reason } from './reason.js';
+import type { Avoidance } from '../base/avoidance.js';
 import type { AgentOutcome, CheckFailure, ProgramRun } from '../input.js';
 import type { AlarmWords } from '../status.js';
+import type { AlarmFacts, AlarmPlace } from './alarm.js';
+import type { Reason } from './reason.js';
 import type { QuorumWait, ReachabilityEvidence, StandbyFault } from './status-details.js';
 
 export interface Wording {

@@ -2,10 +2,11 @@
  * Provides the takeover stage's functions for logging events, recording decisions and raising alarms. The events of
  * its alarms have the alarm's key in their evidence.
  */
+
+import type { AlarmKey } from '../reporting/alarm-key.js';
+import type { AlarmFacts } from '../reporting/alarm.js';
 import { clearAlarm, raiseAlarm } from '../reporting/journal.js';
 import type { TakeoverContext } from './context.js';
-import type { AlarmFacts } from '../reporting/alarm.js';
-import type { AlarmKey } from '../reporting/alarm-key.js';
 
 export { logEvent, recordDecision } from '../reporting/journal.js';
 

@@ -4,42 +4,43 @@
  * the old file had, and then rewrites the gate (the nftables rules that block virtual IPs without a lease). Anything
  * that is in both files is left untouched.
  */
-import type { Action, KernelNetworkChange } from '../action.js';
+
 import type { Cluster, NodeNet } from '../../config/cluster.js';
+import type { Action, KernelNetworkChange } from '../action.js';
 import { isDeepEqual } from '../base/equality.js';
-import { namesRemovedFromConfig, retainEntries } from '../configured/removed-names.js';
-import { hasConfiguredNic } from '../health/interfaces/nic-index.js';
 import type { Ms } from '../base/time.js';
-import { clearAlarm, clearAlarmsForRemovedSubjects } from '../reporting/journal.js';
+import { namesRemovedFromConfig, retainEntries } from '../configured/removed-names.js';
+import type { NodeEnvironment } from '../environment.js';
+import { hasConfiguredNic } from '../health/interfaces/nic-index.js';
 import { addressesBlockedByConfigChange } from '../membership/leases/lease-config.js';
 import type { ClusterState } from '../membership/replication/cluster-state.js';
 import { packagesWithPrograms, programsInStartOrder } from '../placement/programs.js';
-import type { NodeEnvironment } from '../environment.js';
-import { findFloatingAddress, floatingAddressIds } from './floating/floating-address.js';
-import { usesGate, addressListsGateMayAllow, mayPassGate } from './floating/gate-request.js';
-import { initializePackageJobs } from './floating/job.js';
-import { kernelAddressLookup } from './floating/placing.js';
-import { addressOnNic, routeOnNic } from './nic-config/identity.js';
-import { adoptOwnedResources, recordKernelSteps } from './host/owned-resources.js';
-import { macTestAlarmKey } from './mac/mac-test.js';
-import { primaryAndStandbyNics } from './host/own-nets.js';
-import { floatingInterfaceNames, addressIdOn } from './floating/floating-interfaces.js';
-import { markProgramsToProbeAtStartup } from './program/stop-verification.js';
-import { adoptMonitoringSettings } from './program/monitoring.js';
-import { findProgramOfRun, programsOfPackage } from './program/stack.js';
-import { ensureProgramState } from './program/state.js';
-import { forgetRelays } from './relay/relay.js';
+import { clearAlarm, clearAlarmsForRemovedSubjects } from '../reporting/journal.js';
 import {
   buildSavedFloatingAddresses,
   listSuppliedAddresses,
   ownedResourcesIncludingPending,
 } from './daemon-run/run-record.js';
+import { findFloatingAddress, floatingAddressIds } from './floating/floating-address.js';
+import { floatingInterfaceNames, addressIdOn } from './floating/floating-interfaces.js';
+import { usesGate, addressListsGateMayAllow, mayPassGate } from './floating/gate-request.js';
+import { initializePackageJobs } from './floating/job.js';
+import { kernelAddressLookup } from './floating/placing.js';
+import { primaryAndStandbyNics } from './host/own-nets.js';
+import { adoptOwnedResources, recordKernelSteps } from './host/owned-resources.js';
+import { macTestAlarmKey } from './mac/mac-test.js';
+import { addressOnNic, routeOnNic } from './nic-config/identity.js';
+import { adoptMonitoringSettings } from './program/monitoring.js';
+import { findProgramOfRun, programsOfPackage } from './program/stack.js';
+import { ensureProgramState } from './program/state.js';
+import { markProgramsToProbeAtStartup } from './program/stop-verification.js';
+import { forgetRelays } from './relay/relay.js';
 import type { TakeoverState } from './state.js';
 import { withConfiguredAddresses } from './switch/learning.js';
-import { initialNetState, type NetState } from './switch/state.js';
-import { abandonChange, pendingChange, stopAwaitingNics } from './switch/progress.js';
 import { abandonMacMove } from './switch/mac-follow.js';
 import { reconfigureFromScratch } from './switch/net-change.js';
+import { abandonChange, pendingChange, stopAwaitingNics } from './switch/progress.js';
+import { initialNetState, type NetState } from './switch/state.js';
 
 interface ApplyContext {
   env: NodeEnvironment;

@@ -2,16 +2,17 @@
  * Defines the context that every part of the takeover stage receives: the state, the time, the other stages' results
  * and the output for actions.
  */
-import type { Action } from '../action.js';
+
 import type { Package } from '../../config/cluster.js';
-import type { HeartbeatPart } from '../wire/part.js';
+import type { Action } from '../action.js';
+import type { Ms } from '../base/time.js';
+import type { NodeEnvironment } from '../environment.js';
 import type { UnplannedFailure } from '../health/checks/check-failure.js';
 import type { NicHealthVerdict } from '../health/interfaces/nic-state.js';
-import type { Ms } from '../base/time.js';
-import type { ClusterState, StateVersion } from '../membership/replication/cluster-state.js';
-import type { NodeEnvironment } from '../environment.js';
-import type { TakeoverState } from './state.js';
 import type { PeerRelease } from '../membership/fencing/exclusive.js';
+import type { ClusterState, StateVersion } from '../membership/replication/cluster-state.js';
+import type { HeartbeatPart } from '../wire/part.js';
+import type { TakeoverState } from './state.js';
 
 /**
  * The packages that this node may serve at the current step, and the lease under which it may, as decided by the

@@ -2,11 +2,14 @@
  * Builds the takeover stage's part of the node status: each network's active NIC, the addresses on each NIC, and the
  * state of the gate.
  */
-import type { LocalServiceFacts } from '../reporting/availability.js';
+
+import type { Package } from '../../config/cluster.js';
 import { heldNic, type Avoidance } from '../base/avoidance.js';
-import { configuredNicNames } from '../health/interfaces/nic-index.js';
 import type { Ms } from '../base/time.js';
+import type { NodeEnvironment } from '../environment.js';
+import { configuredNicNames } from '../health/interfaces/nic-index.js';
 import type { ClusterState } from '../membership/replication/cluster-state.js';
+import type { LocalServiceFacts } from '../reporting/availability.js';
 import type {
   Alarm,
   DecisionExplanation,
@@ -16,19 +19,17 @@ import type {
   PackageStatus,
   ProgramStatus,
 } from '../status.js';
-import type { NodeEnvironment } from '../environment.js';
 import { withZone } from '../wire/ip.js';
 import { floatingAddressesOnNic } from './floating/floating.js';
 import { gateStatus, isGateRefused } from './floating/gate-request.js';
 import { isUnanswerable } from './floating/reply-route.js';
-import { addressKey } from './nic-config/identity.js';
 import { primaryAndStandbyNics } from './host/own-nets.js';
+import { addressKey } from './nic-config/identity.js';
 import { buildProgramStatuses, programStatuses } from './program/status.js';
 import { lastDrainStatuses } from './relay/drain-result.js';
 import { drainStatuses } from './relay/drain.js';
-import { pendingChange } from './switch/progress.js';
 import type { TakeoverState } from './state.js';
-import type { Package } from '../../config/cluster.js';
+import { pendingChange } from './switch/progress.js';
 
 type MovedNic = Pick<NicStatus, 'carrying' | 'locked' | 'macs'>;
 

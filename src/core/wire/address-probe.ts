@@ -6,6 +6,7 @@
  *   probeResult  token(4) macs n(1) [address mac(6)]…
  *   macs = n(1) [mac(6)]…   addresses = n(1) [address]…   address = family(1) bytes(4 or 16)
  */
+
 import { formatIp, ipBytes } from './ip.js';
 import { MAC_LENGTH, readMac, writeMac } from './mac.js';
 import { numberAt, putNumber } from './octet.js';

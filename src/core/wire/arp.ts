@@ -5,6 +5,7 @@
  * section 2.3, and a reply whose target is the sender itself. (Linux ignores a reply to the zero or broadcast MAC
  * within one second of the entry's last update.)
  */
+
 import { encodeEthernet, ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_IPV4 } from './ethernet.js';
 import { ipBytes, readIpv4, UNSPECIFIED_V4 } from './ip.js';
 import { BROADCAST_MAC, isMulticastMac, MAC_ZERO, readMac, writeMac } from './mac.js';

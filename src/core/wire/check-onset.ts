@@ -7,6 +7,7 @@
  *   3  1 if the check passes, otherwise 0                     1
  *   4  milliseconds since the first attempt with that result  4
  */
+
 import type { Ms } from '../base/time.js';
 import { numberAt, putNumber } from './octet.js';
 import type { HeartbeatPart } from './part.js';

@@ -10,6 +10,7 @@
  *
  *      0 if unknown, or 1 + the bit mask of the failing weighted checks                 3
  */
+
 import { numberAt, putNumber } from './octet.js';
 import type { HeartbeatPart } from './part.js';
 

@@ -3,6 +3,7 @@
  *
  *   sender's time in µs 6 · last timestamp from the receiver in µs, or 0 6 · µs since it arrived 4
  */
+
 import { numberAt, putNumber } from './octet.js';
 import type { HeartbeatPart } from './part.js';
 

@@ -1,4 +1,5 @@
 /** Encodes the report of a node that was restarted with an edited file: the first 16 bytes of that file's digest. */
+
 import { hexAt, putHex } from './octet.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';
 

@@ -1,4 +1,5 @@
 /** Encodes and decodes Ethernet II frames (IEEE 802.3 clause 3.2), without the preamble and FCS. */
+
 import { isMulticastMac, readMac, writeMac } from './mac.js';
 
 export const ETHERTYPE_IPV4 = 0x0800;

@@ -1,4 +1,5 @@
 /** Writes and reads the fields of poll frames and link probes. Numbers are big-endian, and a string has a length byte. */
+
 import type { KeyId } from './crypto.js';
 import { KEY_ID_LENGTH } from './key-report.js';
 import { hexAt, hexDigitValue, putNumber } from './octet.js';

@@ -2,10 +2,11 @@
  * Encodes an operator request that is forwarded to the coordinator, and its response, as JSON (heartbeat parts
  * `request` and `outcome`).
  */
+
+import { isRecord } from '../base/guards.js';
 import { FIELD_TYPES, isClusterRequestName, listRequestFields } from '../io/request-fields.js';
 import { AUTHOR_MAX_LENGTH, knownRefusalCode, type OperatorAnswer, type ClusterRequest } from '../request.js';
 import { encodeJsonPart, decodeJsonPart } from './json-part.js';
-import { isRecord } from '../base/guards.js';
 
 export interface ForwardedRequest {
   /**

@@ -2,6 +2,7 @@
  * Wraps a heartbeat in an Ethernet frame, for a network on which a node has no IP address. The frame has the EtherType
  * and the destination of a poll frame, and its payload is: version 1 · length 2 · heartbeat.
  */
+
 import { encodeEthernet, ETHERNET_HEADER_LENGTH, ETHERTYPE_POLL, readEtherType } from './ethernet.js';
 import { numberAt, putNumber } from './octet.js';
 import { POLL_MULTICAST_MAC } from './poll.js';

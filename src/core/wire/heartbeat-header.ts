@@ -12,9 +12,10 @@
  * provider addresses. Older versions
  * never see them, because they reject such a configuration and ignore heartbeats from nodes with a different one.
  */
+
+import type { WireStateVersion } from './membership-message.js';
 import { hexAt, numberAt, putHex, putNumber } from './octet.js';
 import { PART_KIND, PART_MAX_BYTES, type HeartbeatPart } from './part.js';
-import type { WireStateVersion } from './membership-message.js';
 
 const ROLES = ['follower', 'pre-candidate', 'candidate', 'coordinator'] as const;
 const STATES = ['halted', 'starting', 'running', 'halting', 'suspended'] as const;

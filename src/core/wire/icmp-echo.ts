@@ -1,4 +1,5 @@
 /** Encodes and decodes whole Ethernet frames with an ICMP or ICMPv6 echo message (RFC 792, RFC 4443 section 4). */
+
 import { checksum, checksumV6 } from './checksum.js';
 import { encodeEthernet, ETHERNET_HEADER_LENGTH, ETHERTYPE_IPV4, ETHERTYPE_IPV6, readEtherType } from './ethernet.js';
 import { formatIp, ipBytes, ipFamily } from './ip.js';

@@ -1,4 +1,5 @@
 /** Encodes heartbeat parts as JSON. All characters above 0x7e are escaped, so that each byte is one character. */
+
 import { PART_MAX_BYTES } from './part.js';
 
 /** Encodes a value as JSON bytes. Returns null if it does not fit in one heartbeat part. */

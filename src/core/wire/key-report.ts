@@ -6,6 +6,7 @@
  *   0  flags                                   1
  *   1  key IDs, newest last, each              4
  */
+
 import type { KeyId } from './crypto.js';
 import { hexDigitValue, hexAt, putHex } from './octet.js';
 import type { HeartbeatPart } from './part.js';

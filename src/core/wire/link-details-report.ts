@@ -2,12 +2,13 @@
  * Encodes the speed, switch port and bond of one of the sender's NICs, as a JSON heartbeat part. Later versions may add
  * fields. Versions that do not know the part ignore it.
  */
+
+import { isRecord } from '../base/guards.js';
 import type { BondPortStatus, SharedBond } from '../reporting/bond-status.js';
 import type { LinkDetails, SwitchPort } from '../reporting/link-status.js';
 import { decodeJsonPart, encodeJsonPart } from './json-part.js';
 import type { HeartbeatPart } from './part.js';
 import { sanitizeUntrustedText } from './untrusted-text.js';
-import { isRecord } from '../base/guards.js';
 
 export const LINK_DETAILS_PART_KIND = 11;
 

@@ -14,6 +14,7 @@
  *
  * The report that a NIC without polls has heard another host is: index of the network 2 · agoMs 2.
  */
+
 import { numberAt, putNumber } from './octet.js';
 import type { HeartbeatPart } from './part.js';
 

@@ -4,8 +4,9 @@
  *
  *   type 7 bits · length 9 bits · value
  */
-import type { SwitchPort } from '../reporting/link-status.js';
+
 import type { Ms } from '../base/time.js';
+import type { SwitchPort } from '../reporting/link-status.js';
 import { decodeEthernet } from './ethernet.js';
 import { formatIp } from './ip.js';
 import { MAC_LENGTH, readMac } from './mac.js';

@@ -2,6 +2,7 @@
  * Encodes the heartbeat part that lists the networks on which the sender has no clean interface. Networks and nodes are
  * indexes into the configuration file. Each entry is: network 2 · flags 1 · count 1, each cleaner node 2.
  */
+
 import { FieldReader, FieldWriter } from './fields.js';
 import type { HeartbeatPart } from './part.js';
 

@@ -5,6 +5,7 @@
  *
  *   token(4) n(1) [mac(6)]…
  */
+
 import { MAC_LENGTH, readMac, writeMac } from './mac.js';
 import { numberAt, putNumber } from './octet.js';
 

@@ -11,6 +11,7 @@
  *
  * The ports of a bond are numbered in the order of their names, and a set of members has one bit for each.
  */
+
 import type { HmacFunction, KeyId } from './crypto.js';
 import { FieldReader } from './fields.js';
 import type { FrameEnvelope } from './link-probe.js';

@@ -2,11 +2,12 @@
  * Encodes the JSON messages that nodes exchange to warn listening programs before a planned move (heartbeat part
  * `warning`).
  */
+
+import { isRecord } from '../base/guards.js';
 import type { Ms } from '../base/time.js';
 import { PLANNED_MOVE_KINDS, LISTENER_TIMEOUT_MAX_MS, type MoveOrder } from '../request.js';
 import { encodeJsonPart, decodeJsonPart } from './json-part.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';
-import { isRecord } from '../base/guards.js';
 
 /** A message about a planned move of one package. `id` is the coordinator's identifier for the warning. */
 export type MoveWarningMessage = { package: string } & (

@@ -3,6 +3,7 @@
  * are supported, with their IPv6 header. Decoding performs all checks of sections 7.1.1 and 7.1.2, so a decoded message
  * is known to come from this link.
  */
+
 import { checksumV6 } from './checksum.js';
 import { encodeEthernet, ETHERTYPE_IPV6 } from './ethernet.js';
 import {

@@ -2,6 +2,7 @@
  * One typed section of a heartbeat, whose bytes are written and read by a single stage. The wire format is: kind 1 ·
  * length 2 · bytes.
  */
+
 import { numberAt, putNumber } from './octet.js';
 
 export interface HeartbeatPart {

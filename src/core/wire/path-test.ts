@@ -7,13 +7,14 @@
  *
  *   Ethernet 14 · IP 20 or 40 · ICMP 8 · token 12 · arrival 1 · padding
  */
+
+import { isRecord } from '../base/guards.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_IPV6, readEtherType } from './ethernet.js';
 import { ECHO_LAYOUT, encodeEchoFrame, ICMP_HEADER_BYTES } from './icmp-echo.js';
 import { formatIp, ipBytes, ipFamily, parseIp } from './ip.js';
 import { decodeJsonPart, encodeJsonPart } from './json-part.js';
 import { parseMac } from './mac.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';
-import { isRecord } from '../base/guards.js';
 
 /**
  * The layout of a test frame in each family. The source addresses belong to no host: they are the IPv4 dummy address

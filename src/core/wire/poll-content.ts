@@ -1,4 +1,5 @@
 /** Defines the content of a poll frame. The wire format is in `poll.ts`. */
+
 import type { KeyReport } from './key-report.js';
 
 /** The kinds of poll frame, in the order of their numbers on the wire. */

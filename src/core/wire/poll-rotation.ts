@@ -3,6 +3,7 @@
  * their entries in the sender's own row. The other nodes follow in the next frames, so that all are listed equally
  * often.
  */
+
 import type { PollFrame, ConnectivityRow, PollSession } from './poll-content.js';
 
 /**

@@ -18,6 +18,7 @@
  * A string is a length byte followed by that many bytes of Latin-1. Node index 0 is the sender's own node, and index i
  * is its i-th session. Padding follows the HMAC and carries no data.
  */
+
 import type { KeyId, HmacFunction } from './crypto.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_MEMBER_POLL, ETHERTYPE_POLL } from './ethernet.js';
 import { FieldReader, FieldWriter } from './fields.js';

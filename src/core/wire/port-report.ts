@@ -6,8 +6,9 @@
  *   failed node's position in the package's list, or 0 for none 1 · observer's result 1 · attempts 3 · answered 3 ·
  *   lag in units of 10 ms 2
  */
-import type { PortFault } from '../reporting/status-details.js';
+
 import type { Ms } from '../base/time.js';
+import type { PortFault } from '../reporting/status-details.js';
 import { numberAt, putNumber } from './octet.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';
 

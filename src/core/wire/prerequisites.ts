@@ -2,10 +2,11 @@
  * Encodes some of the prerequisites that the sender's host has for a package (heartbeat part `prerequisites`). The format
  * is JSON: `[package, { prerequisite: digest }]`.
  */
+
+import { isRecord } from '../base/guards.js';
 import type { PackagePrerequisites } from '../input.js';
 import { encodeJsonPart, decodeJsonPart } from './json-part.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';
-import { isRecord } from '../base/guards.js';
 
 /**
  * Encodes a package's prerequisites in as many parts as necessary. A prerequisite whose name alone does not fit in a

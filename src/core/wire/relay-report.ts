@@ -2,11 +2,12 @@
  * Encodes the reports with which the two nodes of a relayed move sequence it (heartbeat part `relay`). A report states
  * how far the sender has come, and is repeated, so a lost or reordered one does no harm. The content is JSON.
  */
-import type { DrainOutcome } from '../io/relay.js';
+
+import { isRecord } from '../base/guards.js';
 import type { Ms } from '../base/time.js';
+import type { DrainOutcome } from '../io/relay.js';
 import { decodeJsonPart, encodeJsonPart } from './json-part.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';
-import { isRecord } from '../base/guards.js';
 
 /**
  * The source node's steps, in order. With `offered`, it still serves. With `switched`, its gate no longer holds the

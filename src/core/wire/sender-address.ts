@@ -1,4 +1,5 @@
 /** Reads the IP address of the host that sent a frame. */
+
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_IPV4, ETHERTYPE_IPV6, readEtherType } from './ethernet.js';
 import { formatIp } from './ip.js';
 

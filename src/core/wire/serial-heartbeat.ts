@@ -16,6 +16,7 @@
  *
  * The sequence number is the same as in the copies of this heartbeat on the other paths, but the line has its own key.
  */
+
 import type { Cipher, KeyId } from './crypto.js';
 import { HEARTBEAT_ECHO_AGE_MAX_MS, type Heartbeat, type HeartbeatChannel } from './heartbeat.js';
 import { hexAt, numberAt, putHex, putNumber } from './octet.js';

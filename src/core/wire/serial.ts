@@ -7,6 +7,7 @@
  * resynchronizes at the next zero, whatever it has missed. The leading zero terminates any noise on the line. The
  * CRC-32 is the one from IEEE 802.3.
  */
+
 import { numberAt, putNumber } from './octet.js';
 
 /** The maximum payload length of a serial frame, in bytes. */

@@ -6,11 +6,12 @@
  *
  * Any message may be lost or duplicated, so the requester retries until it has an answer.
  */
+
+import { isRecord, isText } from '../base/guards.js';
 import type { NodeConfigValidation, ConfigTextId } from '../configured/revision.js';
 import { encodeJsonPart, decodeJsonPart } from './json-part.js';
 import { hexAt, putHex } from './octet.js';
 import { PART_KIND, PART_MAX_BYTES, type HeartbeatPart } from './part.js';
-import { isRecord, isText } from '../base/guards.js';
 
 const CHUNK_HEADER_LENGTH = 18;
 export const CONFIG_CHUNK_LENGTH = PART_MAX_BYTES - CHUNK_HEADER_LENGTH;

@@ -3,6 +3,7 @@
  * address over. Such an entry makes its flow bypass the rule that publishes a container's port, for as long as the
  * client sends.
  */
+
 import {
   deleteTrackedFlows,
   IP_PROTOCOL,

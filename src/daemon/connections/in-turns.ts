@@ -1,4 +1,5 @@
 /** Spreads the work on a long list over several turns of the event loop, so that the engine is never held up. */
+
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
 const ITEMS_PER_TURN = 1000;

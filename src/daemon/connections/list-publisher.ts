@@ -2,16 +2,17 @@
  * Keeps the other nodes' copies of this node's connection lists current. The pause between two listings grows with
  * their cost, so a short list is fresh and a long one takes a bounded share of a core.
  */
+
 import { localAddressKey, type ConnectionKey } from '../../../drivers/linux/connections/connection-key.js';
 import { hasIpvsService } from '../../../drivers/linux/connections/ipvs.js';
-import { readConnectionKey, scanTcpSockets } from '../../../drivers/linux/netlink/sock-diag.js';
 import { readTcpCounters, type TcpCounters } from '../../../drivers/linux/connections/tcp-counters.js';
+import { readConnectionKey, scanTcpSockets } from '../../../drivers/linux/netlink/sock-diag.js';
 import type { Ms } from '../../core/base/time.js';
-import type { ResetPackage } from './reset-conditions.js';
 import { forEachInTurns } from './in-turns.js';
 import { SHARED_CONNECTIONS_MAX } from './list-datagram.js';
 import type { ListTransport } from './list-transport.js';
 import { PagedList } from './paged-list.js';
+import type { ResetPackage } from './reset-conditions.js';
 import type { FindOnNode } from './translated-flows.js';
 import { TranslatedListing } from './translated-listing.js';
 

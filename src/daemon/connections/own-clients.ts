@@ -2,6 +2,7 @@
  * Resets the IPv6 connections that programs on this node had to a virtual IP before the node took it over. A tickle does
  * not reliably end them, because such a socket may send its answer along its cached route to the old node.
  */
+
 import { remoteAddressOf, type ConnectionKey } from '../../../drivers/linux/connections/connection-key.js';
 import { flowKey } from '../../../drivers/linux/netlink/conntrack.js';
 import { destroyTcpConnections, listTcpConnections } from '../../../drivers/linux/netlink/sock-diag.js';

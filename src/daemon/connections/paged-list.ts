@@ -2,6 +2,7 @@
  * The sender's list of one package's connections. A connection stays on the same page for as long as it is open, so a
  * change affects only one page, and the pages of long-lived connections are rarely sent.
  */
+
 import type { ConnectionKey } from '../../../drivers/linux/connections/connection-key.js';
 import { encodeEntries, entryBytes, PAGE_BYTES_MAX, PAGES_MAX, type ListPage } from './list-datagram.js';
 

@@ -1,4 +1,5 @@
 /** Stores the connection lists that a node may need after a takeover, within a fixed amount of memory. */
+
 import type { ListPage } from './list-datagram.js';
 
 export const STORED_BYTES_MAX = 8 << 20;

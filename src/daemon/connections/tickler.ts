@@ -2,12 +2,13 @@
  * Tickles the connections in the lists of packages that this node has taken over. Each page is tickled in several
  * rounds, and a page that arrives late gets its own rounds.
  */
+
 import { localAddressKey, type ConnectionKey } from '../../../drivers/linux/connections/connection-key.js';
 import type { TickleResult } from '../../../drivers/linux/connections/tickle.js';
 import type { Ms } from '../../core/base/time.js';
-import type { ResetPackage, TicklePhase } from './reset-conditions.js';
 import { decodeEntries } from './list-datagram.js';
 import type { ReceivedLists, StoredPage } from './received-lists.js';
+import type { ResetPackage, TicklePhase } from './reset-conditions.js';
 
 /** The pause before each repetition. Linux answers at most one such segment per connection in 500 ms. */
 const REPEAT_PAUSES_MS: readonly Ms[] = [600, 1500, 4000];

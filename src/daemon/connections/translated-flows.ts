@@ -2,6 +2,7 @@
  * Decides which connection tracking entries of a virtual IP belong to this node. A flow that the node translates, such
  * as one to a published container port, has no socket on the virtual IP, so its entry is the only record of it.
  */
+
 import type { ConnectionKey } from '../../../drivers/linux/connections/connection-key.js';
 import { isTranslated, type TrackedFlow } from '../../../drivers/linux/netlink/conntrack.js';
 import { findAddressesOnHost } from '../../../drivers/linux/netlink/route-lookup.js';

@@ -2,6 +2,7 @@
  * Keeps a list of the translated connections of the active node's virtual IPs. It has its own pace, because the kernel
  * returns every tracking entry of the host, and a large table must not slow down the listing of sockets.
  */
+
 import type { ConnectionKey } from '../../../drivers/linux/connections/connection-key.js';
 import { countTrackedFlows, scanTrackedFlows, type TrackedFlow } from '../../../drivers/linux/netlink/conntrack.js';
 import type { Ms } from '../../core/base/time.js';

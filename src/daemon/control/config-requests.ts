@@ -1,13 +1,14 @@
 /** Handles root's control socket requests to preview (`plan`), apply or confirm (`keep`) a configuration change. */
+
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
+import { Refused } from '../../client/errors.js';
 import { ROOT_TOKEN_FILE_NAME, type ConfigFileCommand } from '../../client/protocol.js';
+import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { OperatorAnswer } from '../../core/request.js';
 import type { ConfigFileCoordinator } from '../revisions/config-file-coordinator.js';
 import type { OrderSender } from './order-log.js';
-import { Refused } from '../../client/errors.js';
 
 export type ConfigRequestHandler = (pass: string, request: ConfigFileCommand, by: string) => Promise<OperatorAnswer>;
 

@@ -1,14 +1,15 @@
 /** Reads the requests of one client and writes the responses, within the client's roles and quota. */
+
 import type { Socket } from 'node:net';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { PeerCredentials } from '../../../drivers/linux/sockets/peer-credentials.js';
+import { Refused } from '../../client/errors.js';
 import { LineSplitter } from '../../client/lines.js';
 import type { ControlAnswer, ControlRequest } from '../../client/protocol.js';
 import { parseControlLine, requestIdAtStart } from './control-request.js';
 import { describePeer } from './order-log.js';
 import { REQUESTS_IN_FLIGHT_MAX, type UserQuota } from './quota.js';
 import { permissionRefusal, type Role } from './roles.js';
-import { Refused } from '../../client/errors.js';
 
 /** Executes a permitted request. The message of any error is sent to the client. */
 type Executor = (request: ControlRequest) => Promise<void>;

@@ -2,9 +2,10 @@
  * Validates control socket requests field by field, so that only valid ones reach the state machine. It uses no
  * library, because one would need more memory than everything else in this thread.
  */
-import { COMPANION_SERVICES } from '../../core/reporting/cause.js';
+
 import type { ControlRequest } from '../../client/protocol.js';
 import { FIELD_TYPES, OPERATOR_REQUEST_FIELDS, type FieldType } from '../../core/io/request-fields.js';
+import { COMPANION_SERVICES } from '../../core/reporting/cause.js';
 import { LISTENER_TIMEOUT_MAX_MS } from '../../core/request.js';
 
 type Kind = FieldType | 'bound' | 'count' | 'content' | 'action' | 'service' | 'evidence' | 'object';

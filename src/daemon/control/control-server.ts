@@ -2,23 +2,24 @@
  * The control socket's server. An invalid request gets an error reply that explains the problem, and never reaches the
  * state machine.
  */
+
 import { chmodSync, chownSync, rmSync } from 'node:fs';
 import { createServer, type Server, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { readPeerCredentials, type PeerCredentials } from '../../../drivers/linux/sockets/peer-credentials.js';
-import type { ConfigFileText, DaemonStatus, JournalLine, CompanionEvent } from '../../core/reporting/daemon-status.js';
+import { Refused } from '../../client/errors.js';
 import type { LinkHistory, LinkHistoryQuery } from '../../client/link-history.js';
 import { SOCKET_NAME, type ControlRequest, type ConfigFileCommand } from '../../client/protocol.js';
 import type { MoveListenerInput } from '../../core/input.js';
 import { isClusterRequest } from '../../core/io/request-fields.js';
+import type { ConfigFileText, DaemonStatus, JournalLine, CompanionEvent } from '../../core/reporting/daemon-status.js';
 import { AUTHOR_MAX_LENGTH, type AuthoredRequest, type OperatorAnswer } from '../../core/request.js';
 import { closeWithError, ControlConnection } from './control-connection.js';
 import { PackageMoveWarningDispatcher } from './move-warnings.js';
 import { verifyOperatorNote } from './operator-note.js';
 import { affordableConnections, OPERATOR_ORDERS_MAX, UserQuota } from './quota.js';
 import { accessAdvice, GROUP_ROLES, type GroupRole, type Role } from './roles.js';
-import { Refused } from '../../client/errors.js';
 
 export interface ControlHandler {
   status(): Promise<DaemonStatus>;

@@ -2,6 +2,7 @@
  * Manages the control socket clients that want a warning before a package moves. The engine sees one listener per
  * package (`placement/planned-moves/listeners.ts`), whereas here each client gets its own warning and its own time to get ready.
  */
+
 import type { MoveNotification } from '../../client/protocol.js';
 import type { Ms } from '../../core/base/time.js';
 import type { MoveListenerInput } from '../../core/input.js';

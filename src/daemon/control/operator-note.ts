@@ -2,10 +2,11 @@
  * Checks the event log entries that a client other than root wants to add. `baton drill` runs in the user's own process,
  * so batond does not take its word for a result, and measures a passed drill again from its own events.
  */
-import type { CompanionEvent, JournalLine } from '../../core/reporting/daemon-status.js';
+
+import { Refused } from '../../client/errors.js';
 import { measureDrillMove, type DrillMoveMeasurement } from '../../companion/drill/leg.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
-import { Refused } from '../../client/errors.js';
+import type { CompanionEvent, JournalLine } from '../../core/reporting/daemon-status.js';
 
 /** Returns the entry to log in place of `note`. Throws an error with the reason if the note is refused. */
 export function verifyOperatorNote(

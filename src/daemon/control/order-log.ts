@@ -1,9 +1,10 @@
 /** Records in the event log who gave an order. */
+
 import { readFileSync } from 'node:fs';
+import { findProcessHiding } from '../../../drivers/agent/process-hiding.js';
 import type { PeerCredentials } from '../../../drivers/linux/sockets/peer-credentials.js';
 import { authorOf, type AuthoredRequest, type OperatorAnswer } from '../../core/request.js';
 import type { JournalEntry } from '../../core/status.js';
-import { findProcessHiding } from '../../../drivers/agent/process-hiding.js';
 
 export type OrderSender = (request: AuthoredRequest) => Promise<OperatorAnswer>;
 

@@ -2,6 +2,7 @@
  * Limits what the clients of the control socket can use. Each user has a separate quota, so that no user can take what
  * root needs.
  */
+
 import { readFileSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';

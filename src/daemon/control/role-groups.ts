@@ -1,4 +1,5 @@
 /** Looks up the groups that the configuration names, and gives each its role on the control socket. */
+
 import type { Cluster } from '../../config/cluster.js';
 import { retryGroupLookupUntilFound } from '../../host/group.js';
 import type { DaemonAlarms } from '../alarms.js';

@@ -1,4 +1,5 @@
 /** Decides which role may send which request on the control socket (docs/reference/roles.md). */
+
 import type { ControlRequest } from '../../client/protocol.js';
 import type { OperatorRequest } from '../../core/request.js';
 import type { GroupKey } from '../../host/group.js';

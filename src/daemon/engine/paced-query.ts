@@ -1,4 +1,5 @@
 /** Keeps any number of status requests from occupying the engine thread, which must stay free to renew the lease. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Ms } from '../../core/base/time.js';
 

@@ -3,14 +3,15 @@
  * heartbeats, so it sees a virtual IP arrive without knowing why. It therefore simulates both usual causes with
  * `baton what-if` in a separate process.
  */
-import { monotonicMs } from '../../../drivers/linux/runtime/wake-timer.js';
-import { preferredNode } from '../../core/placement/candidates/priorities.js';
-import type { Cluster } from '../../config/cluster.js';
-import type { FaultImpactPrediction } from '../../simulation/what-if/prediction.js';
-import type { Ms } from '../../core/base/time.js';
-import type { JournalEntry } from '../../core/status.js';
-import { batonExecutablePath } from '../../config/version.js';
+
 import { toolOutput } from '../../../drivers/host-tool.js';
+import { monotonicMs } from '../../../drivers/linux/runtime/wake-timer.js';
+import type { Cluster } from '../../config/cluster.js';
+import { batonExecutablePath } from '../../config/version.js';
+import type { Ms } from '../../core/base/time.js';
+import { preferredNode } from '../../core/placement/candidates/priorities.js';
+import type { JournalEntry } from '../../core/status.js';
+import type { FaultImpactPrediction } from '../../simulation/what-if/prediction.js';
 
 /**
  * Events for one package within this time count as one failover, because its addresses arrive together and are reported

@@ -1,9 +1,10 @@
 /** Observes the state machine in the engine thread, and reports each state that a package with hooks enters. */
+
 import type { Cluster, Package } from '../../config/cluster.js';
 import { hooksOnNode, type Hook, type HookState } from '../../config/model/hook.js';
 import type { Action } from '../../core/action.js';
-import type { Ms } from '../../core/base/time.js';
 import { findPackage } from '../../core/base/lookup.js';
+import type { Ms } from '../../core/base/time.js';
 import { isJobServing } from '../../core/takeover/floating/job.js';
 import { currentHookState, isPresentOnHost, type CausedState, type ObservedNode } from './hook-state.js';
 

@@ -1,4 +1,5 @@
 /** Stores what each package's hooks were last told, so that the next daemon neither repeats nor omits a hook. */
+
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { HOOK_STATES, type HookState } from '../../config/model/hook.js';

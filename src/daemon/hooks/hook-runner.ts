@@ -1,4 +1,5 @@
 /** Runs hooks in the main thread, from one queue per package. The state machine never waits for them or learns their results. */
+
 import { createHash } from 'node:crypto';
 import { runConfiguredCommand } from '../../../drivers/agent/run-once.js';
 import type { Hook, HookState } from '../../config/model/hook.js';
@@ -6,9 +7,9 @@ import { secretArguments } from '../../config/redaction/secrets.js';
 import type { Ms } from '../../core/base/time.js';
 import { lastOutputLineAsErrorSuffix } from '../../core/reporting/journal.js';
 import type { JournalEntry } from '../../core/status.js';
+import { describeAgentOutcome } from '../../render/wording/checks.js';
 import type { HookTransition } from './hook-observer.js';
 import type { HookRecord, HookRecords } from './hook-records.js';
-import { describeAgentOutcome } from '../../render/wording/checks.js';
 
 /** The number of transitions that may wait behind a slow hook. Beyond it, the oldest is skipped. */
 export const WAITING_MAX = 16;

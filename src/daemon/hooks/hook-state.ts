@@ -1,4 +1,5 @@
 /** Derives the state that a package's hooks receive from the node's state. Nothing here influences the state machine. */
+
 import type { Package } from '../../config/cluster.js';
 import type { HookState } from '../../config/model/hook.js';
 import type { Node } from '../../core/node.js';

@@ -2,6 +2,7 @@
  * Tells when keepalived, and not batond, is responsible for a package's notify scripts. A state that passes from one
  * program to the other has not changed, so it runs no hook.
  */
+
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Package } from '../../config/cluster.js';

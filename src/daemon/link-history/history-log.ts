@@ -4,6 +4,7 @@
  *
  *   table of paths ─▶ samples ─▶ minutes ─▶ 10 minutes ─▶ hours ─▶ 6 hours
  */
+
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { MINUTE_MS, type LinkHistory, type LinkHistoryQuery } from '../../client/link-history.js';

@@ -1,4 +1,5 @@
 /** Combines the points of each path over a period. */
+
 import { mergePoints, type LinkHistoryPoint } from '../../client/link-history.js';
 import type { PathPoint } from './record.js';
 

@@ -1,4 +1,5 @@
 /** Answers a query of the link history from the coarsest records that are fine enough for it. */
+
 import {
   LINK_HISTORY_MAX_MS,
   LINK_HISTORY_MS,

@@ -8,6 +8,7 @@
  * If they are known, its round-trip time, jitter and spread follow, in milliseconds. Format 1, which version 0.4.0
  * wrote, has no spread, and one `spanMs` for all paths.
  */
+
 import type { LatencySpread, LinkHistoryPoint, LinkHistoryQuery } from '../../client/link-history.js';
 
 export interface PathPoint {

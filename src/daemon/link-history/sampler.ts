@@ -1,4 +1,5 @@
 /** Turns successive tables of paths into samples of the link history. */
+
 import type { LinkHistoryPoint } from '../../client/link-history.js';
 import type { Ms } from '../../core/base/time.js';
 import type { PathTableStatus } from '../../core/reporting/link-status.js';

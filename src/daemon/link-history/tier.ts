@@ -2,6 +2,7 @@
  * Stores the records of one resolution. Each file covers a fixed time and is named after its start, as in
  * `1m-2026-11-01T14.jsonl`, so that a query opens only the files that it needs, and expiry deletes whole files.
  */
+
 import { constants } from 'node:fs';
 import { appendFile, mkdir, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -2,6 +2,7 @@
  * Fills each tier of the link history from the finer one, and the finest from the files of version 0.4.0. Both jobs
  * continue after the newest record on disk, so they can be interrupted at any point.
  */
+
 import { stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Period, periodEnd } from './periods.js';

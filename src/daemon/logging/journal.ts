@@ -2,17 +2,18 @@
  * The daemon's event log. It keeps the newest entries in memory, and writes all entries to a size-limited file in the
  * state directory.
  */
+
 import { EventEmitter } from 'node:events';
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { join } from 'node:path';
 import { monotonicMs } from '../../../drivers/linux/runtime/wake-timer.js';
-import type { JournalLine } from '../../core/reporting/daemon-status.js';
+import { DATA_FILE_MAX_BYTES, READ_WITHOUT_WAITING } from '../../config/reading/bounded-file.js';
 import type { Ms } from '../../core/base/time.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import type { JournalEntry } from '../../core/status.js';
+import type { PeerBatchEntry } from '../../uptime/exchange.js';
 import { ResilientLogFile } from './resilient-log-file.js';
 import { UptimeLog } from './uptime-log.js';
-import { DATA_FILE_MAX_BYTES, READ_WITHOUT_WAITING } from '../../config/reading/bounded-file.js';
-import type { PeerBatchEntry } from '../../uptime/exchange.js';
 
 const KEPT_IN_MEMORY = 5000;
 const FILE_NAME = 'journal.jsonl';

@@ -1,4 +1,5 @@
 /** Turns a log record into one line: JSON or a sentence, with a priority prefix if the line goes to the systemd journal. */
+
 import bunyan from 'bunyan';
 import { escapeControlCharacters } from '../../config/reading/characters.js';
 import { eventSentence } from '../../render/events/sentence.js';

@@ -1,8 +1,9 @@
 /** Decides the syslog priority of an event, so that `journalctl -p warning` shows faults and `-p err` shows outages. */
+
 import { hasTrait } from '../../core/event-catalog.js';
-import { isCriticalAlarmCode } from '../../render/alarm/catalog.js';
 import { IN_PLACE_REPAIR_CAUSES } from '../../core/reporting/cause.js';
 import type { JournalEntry } from '../../core/status.js';
+import { isCriticalAlarmCode } from '../../render/alarm/catalog.js';
 
 /** The syslog severity numbers from RFC 5424, section 6.2.1. */
 export const SYSLOG_PRIORITY = { crit: 2, err: 3, warning: 4, notice: 5, info: 6, debug: 7 } as const;

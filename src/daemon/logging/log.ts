@@ -1,12 +1,13 @@
 /** The daemon's log: bunyan to standard output, or to a file that is bounded in size and rotated daily. */
-import bunyan from 'bunyan';
+
 import { fstatSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import type { JournalLine } from '../../core/reporting/daemon-status.js';
+import bunyan from 'bunyan';
 import type { Cluster } from '../../config/cluster.js';
-import { ResilientLogFile } from './resilient-log-file.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import { formatLogLine, type LogRecord } from './log-line.js';
 import { SYSLOG_PRIORITY, eventPriority } from './log-priority.js';
+import { ResilientLogFile } from './resilient-log-file.js';
 
 /** The size at which the log file is rotated, so that `keep` files limit the disk usage. */
 const FILE_SIZE = '10M';

@@ -2,6 +2,7 @@
  * Writes the flight recording to the state directory. When a file reaches its size limit, the recording continues in a
  * new file that begins with a snapshot.
  */
+
 import { createWriteStream, openSync, readdirSync, rmSync, type WriteStream } from 'node:fs';
 import { join } from 'node:path';
 

@@ -3,13 +3,14 @@
  * stream cannot do that: it ends at its first error, and counts a partly written line as written. Only the owner and
  * group may read the file.
  */
+
 import { chmodSync, constants, lstatSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { finished, Writable } from 'node:stream';
 import { createStream, type Options, type RotatingFileStream } from 'rotating-file-stream';
-import type { Ms } from '../../core/base/time.js';
 import { READ_WITHOUT_WAITING } from '../../config/reading/bounded-file.js';
+import type { Ms } from '../../core/base/time.js';
 
 const RETRY_AFTER_MS: Ms = 5000;
 /** If more than this many characters are waiting to be written, the oldest lines are dropped. */

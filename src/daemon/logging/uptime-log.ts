@@ -2,6 +2,7 @@
  * Copies the few event log entries that `baton report` needs to a separate file. They must be kept for years, whereas
  * program output can push everything out of the event log's files within hours.
  */
+
 import { statSync, utimes } from 'node:fs';
 import { join } from 'node:path';
 import { monotonicMs } from '../../../drivers/linux/runtime/wake-timer.js';

@@ -1,4 +1,5 @@
 /** Answers a load balancer's health probes on one TCP port. It never parses what a client sends. */
+
 import { createServer, type Server, type Socket } from 'node:net';
 import type { Ms } from '../../core/base/time.js';
 

@@ -3,6 +3,7 @@
  * engine thread, because a stalled main thread would leave a port open after its package has moved. If the engine
  * itself hangs, the gate drops the port's packets when the lease expires.
  */
+
 import type { Cluster, Package } from '../../config/cluster.js';
 import type { Ms } from '../../core/base/time.js';
 import type { Node } from '../../core/node.js';

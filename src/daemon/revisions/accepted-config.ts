@@ -2,10 +2,11 @@
  * Remembers the configuration that this node last ran, whether or not it was a revision. Commands that are not in it
  * count as new.
  */
+
 import { join } from 'node:path';
-import { replaceFile } from '../../config/replace-file.js';
 import { readRegularFile } from '../../config/reading/bounded-file.js';
 import { STORED_FORMAT } from '../../config/reading/stored-format.js';
+import { replaceFile } from '../../config/replace-file.js';
 import { assertKnownFormat } from '../../host/startup-error.js';
 
 const FILE = 'accepted.json';

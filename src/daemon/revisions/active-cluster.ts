@@ -1,4 +1,5 @@
 /** Gives commands the configuration with which batond would start if the file on disk is invalid or missing (rule F8). */
+
 import type { Cluster } from '../../config/cluster.js';
 import { parseCluster, readClusterFile } from '../../config/parse.js';
 import { ClusterFileError } from '../../config/problem.js';

@@ -1,4 +1,5 @@
 /** Detects whether a file has changed, without reading it. */
+
 import type { BigIntStats } from 'node:fs';
 
 /**

@@ -2,12 +2,13 @@
  * Stores configuration texts by ID, and the record of revisions, in the root-only `files` directory of the state
  * directory.
  */
+
 import { mkdir, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { replaceFile } from '../../config/replace-file.js';
-import type { ConfigTextId } from '../../core/configured/revision.js';
-import { configTextId, withRollbackFromLog, type RevisionRecord } from '../../core/configured/revision-record.js';
 import { readRegularFile, readRegularFileSync } from '../../config/reading/bounded-file.js';
+import { replaceFile } from '../../config/replace-file.js';
+import { configTextId, withRollbackFromLog, type RevisionRecord } from '../../core/configured/revision-record.js';
+import type { ConfigTextId } from '../../core/configured/revision.js';
 
 const RECORD = 'record.json';
 /** A configuration text that belongs to no revision is kept this long, because it may be about to be applied. */

@@ -1,4 +1,5 @@
 /** Reads the active configuration from the state directory, for when the file on disk cannot be used (rule F8). */
+
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { STATE_FILE } from '../../../drivers/linux/storage/state-store.js';

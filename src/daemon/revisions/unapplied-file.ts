@@ -1,10 +1,11 @@
 /** Watches a configuration file that batond did not use at startup, for the alarm `file-not-applied` (rule F8). */
+
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { configTextId, rollbackOfText, type RevisionRecord } from '../../core/configured/revision-record.js';
+import type { AlarmFacts } from '../../core/reporting/alarm.js';
 import { runConfigReaderProcess, type ParsedConfigFile } from '../startup/reader.js';
 import type { PreflightResult } from '../startup/startup-config.js';
-import type { AlarmFacts } from '../../core/reporting/alarm.js';
 
 const CHECK_INTERVAL_MS = 500;
 

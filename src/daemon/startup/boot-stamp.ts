@@ -2,11 +2,12 @@
  * Discards the records of an earlier boot. A server empties /run when it boots, but a container keeps that directory in
  * its own file system. The records describe processes and kernel state that no longer exist then.
  */
+
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { PROGRAM_RECORDS_FOLDER } from '../../../drivers/keeper/records.js';
-import { NETWORK_RECORD_FILES } from '../../../drivers/linux/storage/run-directory.js';
 import { AF, openSocket, SO, SOCK, SOL } from '../../../drivers/linux/native/socket.js';
+import { NETWORK_RECORD_FILES } from '../../../drivers/linux/storage/run-directory.js';
 import { STORED_FORMAT } from '../../config/reading/stored-format.js';
 import { replaceFileSync } from '../../config/replace-file.js';
 import { readFileOrNull } from '../../host/host-files.js';

@@ -3,15 +3,16 @@
  * and parsing takes a quarter of that time. The cache is used only for the same text and the same build of baton, which
  * guarantees the same result.
  */
+
 import { lstatSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { readRegularFileSync } from '../../config/reading/bounded-file.js';
 import { readTextFile } from '../../config/reading/text-file.js';
+import { replaceFileSync } from '../../config/replace-file.js';
 import { bundlePath } from '../bundled.js';
+import type { AcceptedConfig } from '../revisions/accepted-config.js';
 import { fileChangeStamp } from '../revisions/file-stamp.js';
 import type { ParsedConfigFile } from './reader.js';
-import type { AcceptedConfig } from '../revisions/accepted-config.js';
-import { readRegularFileSync } from '../../config/reading/bounded-file.js';
-import { replaceFileSync } from '../../config/replace-file.js';
 
 const FILE = 'reading.json';
 

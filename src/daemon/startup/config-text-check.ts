@@ -2,16 +2,17 @@
  * Parses a configuration that is to be applied, and compares it with the active one and with this host. It runs in the
  * reader process.
  */
+
 import { computeConfigChange, whyChangeIsRefused } from '../../config/change.js';
 import type { Cluster } from '../../config/cluster.js';
 import { parseClusterFile } from '../../config/parse.js';
 import { ClusterFileError, describeCheckErrors } from '../../config/problem.js';
-import type { NodeConfigValidation } from '../../core/configured/revision.js';
-import { checkHost } from '../../host/host-check.js';
-import { allHostFindings } from '../../host/host-check-result.js';
-import type { ConfigCheckResult, ConfigCheckRequest } from './reader.js';
 import { textWithoutSecrets } from '../../config/redaction/redacted-config.js';
+import type { NodeConfigValidation } from '../../core/configured/revision.js';
+import { allHostFindings } from '../../host/host-check-result.js';
+import { checkHost } from '../../host/host-check.js';
 import { whyConfigIsNotAdmitted } from '../revisions/admission.js';
+import type { ConfigCheckResult, ConfigCheckRequest } from './reader.js';
 
 /** Messages use this generic name, because no node has the text under the operator's file name. */
 const NAME = 'the file';

@@ -2,6 +2,7 @@
  * Implements `baton daemon --gate-only`. It installs the gate (the nftables rules that block virtual IPs) in its closed
  * state before the host gets its first address, and then exits without starting a daemon.
  */
+
 import { GateTableWriter } from '../../../drivers/linux/gate/gatekeeper.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { ClusterFileError } from '../../config/problem.js';

@@ -3,34 +3,35 @@
  * daemon, and usable NICs. A missing NIC or an unhealthy standby does not prevent startup, and is shown in the status
  * instead. `startup-config.ts` chooses the configuration to which the checks are applied.
  */
+
 import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
+import { STATE_FILE } from '../../../drivers/linux/storage/state-store.js';
+import { SOCKET_NAME } from '../../client/protocol.js';
+import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import { KeyError, readClusterKeys } from '../../config/key.js';
+import { checkWorldReadableSecrets } from '../../config/redaction/secrets.js';
+import { shellWord } from '../../config/shell-quote.js';
 import {
   initialRevisionRecord,
   configTextId,
   type RevisionRecord,
   selectStartupConfig,
 } from '../../core/configured/revision-record.js';
-import { SOCKET_NAME } from '../../client/protocol.js';
-import type { Cluster, ClusterNode } from '../../config/cluster.js';
-import { KeyError, readClusterKeys } from '../../config/key.js';
-import { checkArbiterCertificates } from '../../host/quorum/arbiter-readiness.js';
 import { makeFolder } from '../../host/folder.js';
-import type { HostNic } from '../../host/host.js';
 import { checkHostInterfaces } from '../../host/host-findings.js';
+import type { HostNic } from '../../host/host.js';
 import { findInheritedAddresses } from '../../host/network/inherited-addresses.js';
 import type { NicFinding } from '../../host/network/nic-finding.js';
 import { findOwnNode } from '../../host/own-node.js';
 import { checkProcessPrivileges } from '../../host/privileges.js';
-import { checkWorldReadableSecrets } from '../../config/redaction/secrets.js';
+import { checkArbiterCertificates } from '../../host/quorum/arbiter-readiness.js';
 import { anotherBatondError, StartupError, unusableDirectoryError } from '../../host/startup-error.js';
-import { STATE_FILE } from '../../../drivers/linux/storage/state-store.js';
 import { readAcceptedConfig } from '../revisions/accepted-config.js';
 import { RevisionStore } from '../revisions/revision-store.js';
 import { runConfigReaderProcess, type ParsedConfigFile } from './reader.js';
 import { selectTrustedConfig } from './trusted-config.js';
-import { shellWord } from '../../config/shell-quote.js';
 
 export interface DaemonOptions {
   config: string;

@@ -3,10 +3,11 @@
  * fence agents' metadata. It handles one request and exits, so that the YAML, schema and XML libraries do not stay in
  * the daemon's memory.
  */
+
 import { parseClusterFile, readClusterFile } from '../../config/parse.js';
 import { ClusterFileError, describeCheckErrors } from '../../config/problem.js';
-import type { ConfigReaderResults, ConfigReaderRequest, ConfigReaderReply } from './reader.js';
 import { textWithoutSecrets } from '../../config/redaction/redacted-config.js';
+import type { ConfigReaderResults, ConfigReaderRequest, ConfigReaderReply } from './reader.js';
 
 async function handleRequest(request: ConfigReaderRequest): Promise<ConfigReaderResults[ConfigReaderRequest['ask']]> {
   if (request.ask === 'agents') {

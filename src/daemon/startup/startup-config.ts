@@ -2,6 +2,7 @@
  * Rule F8: chooses the configuration with which batond starts. A restart must not take the node out of its cluster, so
  * the active configuration from the state directory is preferred to a file that is unusable or was never applied.
  */
+
 import { existsSync } from 'node:fs';
 import type { Cluster } from '../../config/cluster.js';
 import { describeDraft, isChangedAlone, ownAddresses } from '../../config/draft.js';

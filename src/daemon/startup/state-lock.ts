@@ -1,4 +1,5 @@
 /** Makes sure that only one daemon uses a state directory. */
+
 import { openSync } from 'node:fs';
 import { join } from 'node:path';
 import { lockFileByteRange } from '../../../drivers/linux/native/disk.js';

@@ -5,6 +5,7 @@
  * If TimeoutStopSec has passed by then, systemd kills batond at once. A slow stop therefore repeats the extension, and also
  * puts its deadline into a drop-in, which systemd reads in that same reload.
  */
+
 import { mkdirSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { ownUnit } from '../../../drivers/keeper/systemd-unit.js';

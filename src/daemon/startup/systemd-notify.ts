@@ -1,6 +1,7 @@
 /** Reports the daemon's state to systemd with the sd_notify(3) protocol, over the socket in NOTIFY_SOCKET. */
-import { writeU16 } from '../../../drivers/linux/netlink/host-order.js';
+
 import { AF, openSocket, SOCK } from '../../../drivers/linux/native/socket.js';
+import { writeU16 } from '../../../drivers/linux/netlink/host-order.js';
 import type { Ms } from '../../core/base/time.js';
 
 /**

@@ -1,4 +1,5 @@
 /** Keeps a restart from activating commands that other users could have written. */
+
 import { newPrivilegedSettings } from '../../config/privileged-settings.js';
 import { checkFilePermissions, whyNewSettingsAreRefused } from '../../host/trust/unsafe-files.js';
 import { readAcceptedConfig } from '../revisions/accepted-config.js';

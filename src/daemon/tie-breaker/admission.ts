@@ -2,6 +2,7 @@
  * Decides which connections the tie-breaker keeps and which frames it reads, so that hosts without credentials can neither
  * keep it busy nor crowd out the nodes. Addresses only set priorities, and never replace authentication.
  */
+
 import type { Ms } from '../../core/base/time.js';
 
 /** There is room for the idle connections of 16 nodes, and for commands. */

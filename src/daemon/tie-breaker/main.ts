@@ -2,6 +2,7 @@
  * The entry point of `baton arbiter serve`. It does not load oclif, because a restart must be over before the lease of a
  * node that depends on the tie-breaker expires.
  */
+
 import { isIP } from 'node:net';
 import { parseArgs } from 'node:util';
 import { KeyError } from '../../config/key.js';

@@ -2,6 +2,7 @@
  * The tie-breaker: a TCP server that stores one encrypted record for the nodes of one cluster. It makes no decisions,
  * opens no connections and needs no privileges.
  */
+
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 import {
@@ -15,8 +16,8 @@ import {
 import { readFailureReason } from '../../config/reading/bounded-file.js';
 import type { TieBreakerCredentials } from '../../config/tie-breaker-credentials.js';
 import type { Ms } from '../../core/base/time.js';
-import { Admission } from './admission.js';
 import { StartupError } from '../../host/startup-error.js';
+import { Admission } from './admission.js';
 import { RECORD_FILE_NAME, RegisterStore } from './store.js';
 
 const IDLE_MS: Ms = 60_000;

@@ -2,6 +2,7 @@
  * Keeps the tie-breaker's register in one file, which is replaced atomically and synced before a write is answered. A
  * missing or damaged file is an empty register, which the nodes treat as a new voter (rule A6).
  */
+
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import {
@@ -15,9 +16,9 @@ import {
 } from '../../../drivers/arbiter/tie-breaker/protocol.js';
 import { readRegularFileSync } from '../../config/reading/bounded-file.js';
 import { STORED_FORMAT } from '../../config/reading/stored-format.js';
+import { replaceFileSync, syncDirectory } from '../../config/replace-file.js';
 import { makeFolder } from '../../host/folder.js';
 import { assertKnownFormat } from '../../host/startup-error.js';
-import { replaceFileSync, syncDirectory } from '../../config/replace-file.js';
 
 export const RECORD_FILE_NAME = 'tie-breaker.record';
 

@@ -1,7 +1,8 @@
 /** Finds out whether another machine has an address. It uses ARP and neighbor discovery, which pass a host's firewall. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PacketSocket } from '../../../drivers/linux/sockets/packet-socket.js';
 import { AF, openSocket, packetAddress, SOCK } from '../../../drivers/linux/native/socket.js';
+import { PacketSocket } from '../../../drivers/linux/sockets/packet-socket.js';
 import { prefixContains } from '../../config/values/address.js';
 import { arpProbe, arpRequest, decodeArp } from '../../core/wire/arp.js';
 import { decodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../core/wire/ethernet.js';

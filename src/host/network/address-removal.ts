@@ -1,4 +1,5 @@
 /** Pure functions that build the shell command for removing one address, and no other, from a NIC. */
+
 import { samePrefix } from '../../core/wire/ip.js';
 import type { HostAddress, HostNic } from '../host.js';
 

@@ -1,12 +1,13 @@
 /** Answers ARP requests and neighbor solicitations for addresses that are not on the interface that receives them. */
-import { PacketSocket } from '../../../drivers/linux/sockets/packet-socket.js';
+
 import { AF, openSocket, packetAddress, SOCK } from '../../../drivers/linux/native/socket.js';
+import { PacketSocket } from '../../../drivers/linux/sockets/packet-socket.js';
 import { arpReply, decodeArp, gratuitousArpRequest, isGratuitousArp } from '../../core/wire/arp.js';
 import { decodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../core/wire/ethernet.js';
 import { multicastMacAddress, solicitedNodeAddress } from '../../core/wire/ip.js';
 import { decodeNdp, neighborAdvertisementReply, unsolicitedAdvertisement } from '../../core/wire/ndp.js';
-import type { HostNic } from '../host.js';
 import { readFileOrNull } from '../host-files.js';
+import type { HostNic } from '../host.js';
 
 export interface BridgedAddress {
   address: string;

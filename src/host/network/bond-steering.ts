@@ -1,4 +1,5 @@
 /** Decides whether `bondPorts: steer` suits the interfaces that a host has on one network. */
+
 import type { HostNic } from '../host.js';
 import { deviceUnderlyingVlans } from './lag-findings.js';
 

@@ -2,15 +2,16 @@
  * Checks that the DNS server of this host would answer on the virtual IPs of a DNS package. The package's health check
  * asks the loopback address, and therefore passes with either mistake that is found here.
  */
+
 import { createSocket } from 'node:dgram';
 import { encodeDnsQuery } from '../../../drivers/agent/dns-check.js';
 import type { Cluster, ClusterNode, IpPrefix, Package } from '../../config/cluster.js';
 import { endpointOfCheck } from '../../config/model/check-endpoint.js';
 import { prefixContains } from '../../config/values/address.js';
+import type { HostFinding } from '../finding.js';
 import { readFileOrNull } from '../host-files.js';
 import { listHostNics } from '../host.js';
 import { findSocketOwner, listUdpSockets, type UdpSocket } from './port-holder.js';
-import type { HostFinding } from '../finding.js';
 
 export interface DnsServerFinding extends HostFinding {
   what: 'not-listening' | 'wrong-source';

@@ -1,4 +1,5 @@
 /** Loads the gate's real rules in a scratch network namespace, to find out whether this kernel accepts them. */
+
 import { fileURLToPath } from 'node:url';
 import { runTool } from '../../../drivers/host-tool.js';
 import type { GateConfig } from '../../../drivers/linux/gate/gate-port.js';

@@ -2,14 +2,15 @@
  * Finds the virtual IPs that could not answer clients on this host. It uses the host's actual addresses as well
  * as the configured ones.
  */
+
 import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
-import { samePrefix } from '../../core/wire/ip.js';
 import {
   floatingAddressesOfPackage,
   type FloatingAddress,
   findFloatingAddress,
 } from '../../core/takeover/floating/floating-address.js';
+import { samePrefix } from '../../core/wire/ip.js';
 import type { HostNic } from '../host.js';
 import type { NicFinding } from './nic-finding.js';
 

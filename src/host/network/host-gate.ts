@@ -1,4 +1,5 @@
 /** Reads and deletes this host's gate (baton's nftables tables) from outside the daemon. */
+
 import { GATE_THREAD_NAME } from '../../../drivers/linux/gate/gatekeeper.js';
 import { readGateLease, readGateLists, tableExists } from '../../../drivers/linux/gate/inspection.js';
 import { INET_GATE_TABLE } from '../../../drivers/linux/gate/rules.js';

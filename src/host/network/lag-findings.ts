@@ -2,6 +2,7 @@
  * Pure functions that check bonds, teams and the VLANs on them for settings that give less redundancy than they appear
  * to.
  */
+
 import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
 import type { HostNic } from '../host.js';
 import type { NicFinding } from './nic-finding.js';

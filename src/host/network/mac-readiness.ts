@@ -4,11 +4,12 @@
  * neighbor entries. A standby is assigned its current MAC, which reveals a driver without support. A NIC that is down
  * gets its spare MAC and then its own again, which also reveals restrictions by a hypervisor or firmware.
  */
+
+import { toolOutput } from '../../../drivers/host-tool.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { derivePlaceholderMac } from '../../core/wire/mac.js';
-import type { HostNic } from '../host.js';
-import { toolOutput } from '../../../drivers/host-tool.js';
 import type { HostFinding } from '../finding.js';
+import type { HostNic } from '../host.js';
 
 export interface MacChangeSupportFinding extends HostFinding<'error' | 'warning'> {
   nic: string;

@@ -1,4 +1,5 @@
 /** Lists the multicast groups that programs have joined on this host. */
+
 import { readMulticastGroups } from '../../../drivers/linux/host-network/multicast.js';
 import { readFileOrNull } from '../host-files.js';
 

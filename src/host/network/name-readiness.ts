@@ -2,6 +2,7 @@
  * Checks that the DNS names of virtual IPs resolve to those addresses, because clients rely on DNS and not on
  * the configuration file.
  */
+
 import { lookup } from 'node:dns/promises';
 import type { Cluster } from '../../config/cluster.js';
 import type { HostFinding } from '../finding.js';

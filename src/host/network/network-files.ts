@@ -2,14 +2,15 @@
  * Finds virtual IPs in this host's own network configuration, which would assign them permanently at the next
  * boot or when a NIC comes back.
  */
+
 import { join } from 'node:path';
 import type { Cluster } from '../../config/cluster.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { isLinkLocal } from '../../core/wire/ip.js';
-import type { HostNic } from '../host.js';
-import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';
 import type { HostFinding } from '../finding.js';
+import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';
+import type { HostNic } from '../host.js';
 
 export type NetworkFileFinding = HostFinding<'warning'>;
 

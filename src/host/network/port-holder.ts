@@ -1,10 +1,11 @@
 /** Uses /proc to find any other program that has bound the heartbeat's UDP port. */
+
 import { readdirSync, readlinkSync } from 'node:fs';
 import { heartbeatAddresses } from '../../../drivers/linux/sockets/heartbeat-sockets.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { formatIp } from '../../core/wire/ip.js';
-import { readFileOrNull } from '../host-files.js';
 import type { HostFinding } from '../finding.js';
+import { readFileOrNull } from '../host-files.js';
 
 export type UdpPortConflictFinding = HostFinding<'error'>;
 

@@ -2,10 +2,11 @@
  * Finds out which of this host's NICs are on the same layer 2 network. Each NIC sends a few broadcast frames while all
  * of them listen.
  */
+
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PacketSocket } from '../../../drivers/linux/sockets/packet-socket.js';
 import { AF, openSocket, packetAddress, SOCK } from '../../../drivers/linux/native/socket.js';
+import { PacketSocket } from '../../../drivers/linux/sockets/packet-socket.js';
 import { encodeEthernet, ETHERNET_HEADER_LENGTH } from '../../core/wire/ethernet.js';
 import type { HostNic } from '../host.js';
 

@@ -1,4 +1,5 @@
 /** Checks whether this node's serial line can be used, without opening the device, because batond may have it open. */
+
 import { accessSync, constants, statSync } from 'node:fs';
 import { findSerialDeviceUser } from '../../../drivers/linux/serial/device.js';
 import type { ClusterNode } from '../../config/cluster.js';

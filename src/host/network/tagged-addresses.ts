@@ -1,4 +1,5 @@
 /** Reads baton's tag on addresses from the kernel, because the `ip` of Debian 12 does not show it. */
+
 import { decodeAddress, encodeAddressDump, RTM_GETADDR } from '../../../drivers/linux/netlink/address.js';
 import { RtnetlinkSession } from '../../../drivers/linux/netlink/session.js';
 import { BATON_ADDRESS_PROTOCOL } from '../../core/takeover/nic-config/identity.js';

@@ -1,4 +1,5 @@
 /** Tells whether an agent's complaint is about a virtual IP that only the package's active node has. */
+
 import type { Package, PackageProgram } from '../../config/cluster.js';
 import { resourcesInStartOrder } from '../../config/rules/storage-order.js';
 import { parseAddress } from '../../config/values/address.js';

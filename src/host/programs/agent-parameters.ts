@@ -1,4 +1,5 @@
 /** Finds the parameters that work under Pacemaker, but not under baton. */
+
 import { isProgramInPath } from '../../../drivers/program.js';
 import type { Package, PackageProgram } from '../../config/cluster.js';
 import { addressesIn } from './absent-address.js';

@@ -2,6 +2,7 @@
  * Finds the host settings that the OCF agents for LVM, NFS and PostgreSQL rely on. Their `validate-all` actions miss most of
  * them, and the mistakes show only after a reboot or in a failover.
  */
+
 import { existsSync, readlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { runToolSync } from '../../../drivers/host-tool.js';

@@ -1,4 +1,5 @@
 /** Reads Apache's configuration as its OCF agent does, which derives its default status URL from the first `Listen` directive. */
+
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';

@@ -1,19 +1,20 @@
 /** Verifies that configured commands can run as their users, and notes when commands will have only batond's own rights. */
-import { getCommandLauncher, isSystemdRunning } from '../../../drivers/agent/launcher.js';
+
 import { DIRECT_SPAWN_RESERVATION } from '../../../drivers/agent/child.js';
+import { refusalOfMount } from '../../../drivers/agent/expected-refusal.js';
+import { getCommandLauncher, isSystemdRunning } from '../../../drivers/agent/launcher.js';
 import { runConfiguredCommand } from '../../../drivers/agent/run-once.js';
+import { isUnknownUserRefusal } from '../../../drivers/agent/user.js';
 import { keeperExecutablePath } from '../../../drivers/keeper/unit.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { configuredChecks } from '../../config/configured-checks.js';
 import { hooksOnNode } from '../../config/model/hook.js';
-import type { Ms } from '../../core/base/time.js';
-import { programsInStartOrder } from '../../core/placement/programs.js';
-import { isUnknownUserRefusal } from '../../../drivers/agent/user.js';
-import { commandOfCheck } from '../../core/configured/check-kinds.js';
 import { commandOfReceiver } from '../../config/model/notification.js';
-import { refusalOfMount } from '../../../drivers/agent/expected-refusal.js';
-import { noexecFix } from './noexec-fix.js';
+import type { Ms } from '../../core/base/time.js';
+import { commandOfCheck } from '../../core/configured/check-kinds.js';
+import { programsInStartOrder } from '../../core/placement/programs.js';
 import type { HostFinding } from '../finding.js';
+import { noexecFix } from './noexec-fix.js';
 
 const ANSWERS_WITHIN_MS: Ms = 10_000;
 

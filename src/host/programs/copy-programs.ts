@@ -2,6 +2,7 @@
  * Checks the programs that a file copy job uses. They run as root, so they must meet the same permission rules as
  * health checks and fence agents.
  */
+
 import { runCommandInSandbox } from '../../../drivers/agent/run-once.js';
 import { whyProgramIsUnsafeToRun } from '../../../drivers/agent/trust.js';
 import type { CopyJob } from '../../config/model/copy-job.js';

@@ -1,4 +1,5 @@
 /** Finds the `process` checks that cannot work, because /proc hides other processes from batond. */
+
 import { findProcessHiding } from '../../../drivers/agent/process-hiding.js';
 import type { Cluster } from '../../config/cluster.js';
 import { configuredChecks } from '../../config/configured-checks.js';

@@ -1,4 +1,5 @@
 /** Words the remedy for a command on a noexec mount. */
+
 import type { ExpectedRefusal } from '../../../drivers/agent/expected-refusal.js';
 import { shellWord } from '../../config/shell-quote.js';
 

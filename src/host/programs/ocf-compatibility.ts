@@ -2,6 +2,7 @@
  * Finds OCF agents that do not work under baton, whatever their `validate-all` reports. Known agents are judged by name. For any other
  * agent, the metadata and the script can only suggest a problem, so the result is a warning.
  */
+
 import type { PackageProgram } from '../../config/cluster.js';
 import type { ProgramFinding } from './program-finding.js';
 

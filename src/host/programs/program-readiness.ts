@@ -2,22 +2,23 @@
  * Checks that this host can run the programs and health checks of the packages that may move to it, so that problems
  * show up before a failover.
  */
-import { programPathOnThisHost } from '../../../drivers/agent/program-path.js';
+
 import { expectedRefusalOf, whyProgramCannotRun } from '../../../drivers/agent/expected-refusal.js';
+import { programPathOnThisHost } from '../../../drivers/agent/program-path.js';
 import type { Cluster, ClusterNode, Package } from '../../config/cluster.js';
 import { configuredChecks } from '../../config/configured-checks.js';
 import { hooksOnNode } from '../../config/model/hook.js';
+import { shellWord } from '../../config/shell-quote.js';
+import { commandOfCheck } from '../../core/configured/check-kinds.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';
 import { prerequisiteDigest, packagePrerequisites, describePrerequisite } from '../prerequisites.js';
+import { noexecFix } from './noexec-fix.js';
 import { checkOcfResource } from './ocf-readiness.js';
 import type { ProgramFinding } from './program-finding.js';
 import { checkProviderCommands } from './provider-readiness.js';
-import { checkBootMounts, checkWatchdogDevice } from './storage-readiness.js';
 import { checkPackageRoutes } from './route-readiness.js';
+import { checkBootMounts, checkWatchdogDevice } from './storage-readiness.js';
 import { checkSystemdUnits } from './unit-readiness.js';
-import { shellWord } from '../../config/shell-quote.js';
-import { commandOfCheck } from '../../core/configured/check-kinds.js';
-import { noexecFix } from './noexec-fix.js';
 
 export type { ProgramFinding };
 export { whyProgramCannotRun };

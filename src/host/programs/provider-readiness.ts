@@ -1,15 +1,16 @@
 /** Checks that this host can claim its packages' provider addresses, because a standby does not try before a failover. */
+
+import { whyProgramCannotRun } from '../../../drivers/agent/expected-refusal.js';
 import { runConfiguredCommand } from '../../../drivers/agent/run-once.js';
 import { CLEAN_ENVIRONMENT } from '../../../drivers/agent/runner.js';
-import { whyProgramCannotRun } from '../../../drivers/agent/expected-refusal.js';
 import { readEnvironmentFile } from '../../../drivers/provider/environment-file.js';
 import { findCli } from '../../../drivers/provider/provider-cli.js';
 import { resolveShippedCommand, SHIPPED_COMMANDS } from '../../../drivers/provider/shipped.js';
 import type { Cluster, Package } from '../../config/cluster.js';
 import type { ProviderAddress } from '../../config/model/provider-address.js';
 import { parseProviderAnswer, providerCommandOptions } from '../../core/io/provider-command.js';
-import type { ProgramFinding } from './program-finding.js';
 import { ENGLISH } from '../../render/wording/english.js';
+import type { ProgramFinding } from './program-finding.js';
 
 const FIX = 'see docs/configuring/cloud-providers.md';
 

@@ -1,4 +1,5 @@
 /** Asks `ip` whether it understands the routes of a package. This needs no privileges, and changes no route. */
+
 import { runTool } from '../../../drivers/host-tool.js';
 import type { Package } from '../../config/cluster.js';
 import { routeOfResource } from '../../config/host-commands.js';

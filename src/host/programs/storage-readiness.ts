@@ -2,16 +2,17 @@
  * Finds host settings that undermine exclusive packages: file systems that are mounted at boot, and a watchdog that is
  * missing, unsuitable or in use.
  */
+
 import { realpathSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { runToolSync } from '../../../drivers/host-tool.js';
 import { findWatchdogDefect, readWatchdogTraits } from '../../../drivers/linux/watchdog/watchdog-traits.js';
 import type { Package } from '../../config/cluster.js';
+import { shellWord } from '../../config/shell-quote.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';
 import { detectConfinement } from '../container.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';
 import type { ProgramFinding } from './program-finding.js';
-import { runToolSync } from '../../../drivers/host-tool.js';
-import { shellWord } from '../../config/shell-quote.js';
 
 interface BootMount {
   device: string;

@@ -1,4 +1,5 @@
 /** Reads unit properties from systemd, and follows the dependencies by which one unit starts another. */
+
 import { runCommandInSandbox } from '../../../drivers/agent/run-once.js';
 import type { Ms } from '../../core/base/time.js';
 

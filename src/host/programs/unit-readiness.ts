@@ -1,11 +1,12 @@
 /** Checks the units of `systemd:` resources: whether they exist, start by themselves, can be monitored, and fit baton's timeouts. */
+
 import { lstatSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Package, PackageProgram } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
-import { lastOutputLineAsErrorSuffix } from '../../core/reporting/journal.js';
-import { programsInStartOrder, programTimeoutMs } from '../../core/placement/programs.js';
 import { shellWord } from '../../config/shell-quote.js';
+import type { Ms } from '../../core/base/time.js';
+import { programsInStartOrder, programTimeoutMs } from '../../core/placement/programs.js';
+import { lastOutputLineAsErrorSuffix } from '../../core/reporting/journal.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';
 import type { ProgramFinding } from './program-finding.js';
 import {

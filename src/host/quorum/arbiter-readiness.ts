@@ -1,4 +1,5 @@
 /** Checks whether this node can reach the cluster's tie-breaker or etcd arbiter. */
+
 import { X509Certificate } from 'node:crypto';
 import { accessSync, constants } from 'node:fs';
 import type { EtcdFailure } from '../../../drivers/arbiter/etcd-errors.js';

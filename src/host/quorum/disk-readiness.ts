@@ -1,16 +1,17 @@
 /** Checks what the arbiter disks contain and whether this node can use them. These functions may block on a hung disk. */
-import { deriveDiskKey } from '../../../drivers/arbiter/disk/layout.js';
+
 import { DiskError } from '../../../drivers/arbiter/disk/device.js';
+import { deriveDiskKey } from '../../../drivers/arbiter/disk/layout.js';
 import {
   inspectDisk,
   initializeArbiterDisks,
   type DiskInitResult,
   type ArbiterDiskSpec,
 } from '../../../drivers/arbiter/disk/preparation.js';
-import { configuredArbiter } from '../../config/model/arbiter.js';
-import type { Cluster } from '../../config/cluster.js';
-import { clusterStateBytesMax } from '../../core/membership/replication/cluster-state-size.js';
 import { runTool } from '../../../drivers/host-tool.js';
+import type { Cluster } from '../../config/cluster.js';
+import { configuredArbiter } from '../../config/model/arbiter.js';
+import { clusterStateBytesMax } from '../../core/membership/replication/cluster-state-size.js';
 import type { HostFinding } from '../finding.js';
 
 export interface ArbiterDiskFinding extends HostFinding<'error' | 'warning'> {

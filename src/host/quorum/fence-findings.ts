@@ -1,7 +1,9 @@
 /** Checks one configured fence agent against the agent's own metadata. */
+
 import type { AgentMetadata, AgentParameter } from '../../../drivers/agent/metadata.js';
 import type { Cluster, FenceAgent } from '../../config/cluster.js';
 import { unknownNameMessage } from '../../config/problem.js';
+import { isSecret } from '../../core/configured/secret.js';
 import type { FenceAgentMetadata } from '../../core/input.js';
 import {
   fenceAgentName,
@@ -10,7 +12,6 @@ import {
   fenceAgentEffectOnAddresses,
   effectiveFenceAction,
 } from '../../core/membership/fencing/fence-agent.js';
-import { isSecret } from '../../core/configured/secret.js';
 import type { HostFinding } from '../finding.js';
 
 export interface FenceFinding extends HostFinding<'error' | 'warning'> {

@@ -2,9 +2,11 @@
  * Checks that the configured fence agents exist on this host, are writable only by root, and support what they are
  * configured to do.
  */
-import { readMetadata, type AgentMetadata } from '../../../drivers/agent/metadata.js';
+
 import { expectedRefusalOf, type ExpectedRefusal } from '../../../drivers/agent/expected-refusal.js';
+import { readMetadata, type AgentMetadata } from '../../../drivers/agent/metadata.js';
 import type { Cluster, FenceAgent } from '../../config/cluster.js';
+import { redactParameters } from '../../config/redaction/secrets.js';
 import type { FenceAgentMetadata } from '../../core/input.js';
 import {
   fenceAgentName,
@@ -12,6 +14,7 @@ import {
   effectiveFenceAction,
   fenceAgentTimeoutMs,
 } from '../../core/membership/fencing/fence-agent.js';
+import { noexecFix } from '../programs/noexec-fix.js';
 import {
   fenceFinding,
   configuredParameterNames,
@@ -20,8 +23,6 @@ import {
   type FenceFinding,
 } from './fence-findings.js';
 import { fenceAgentTraits } from './fence-traits.js';
-import { redactParameters } from '../../config/redaction/secrets.js';
-import { noexecFix } from '../programs/noexec-fix.js';
 
 export type { FenceFinding } from './fence-findings.js';
 

@@ -2,6 +2,7 @@
  * Extracts what is needed to run a fence agent from its metadata: its actions, and the time that its parameters allow
  * it.
  */
+
 import type { AgentMetadata } from '../../../drivers/agent/metadata.js';
 import type { FenceAgent } from '../../config/cluster.js';
 import type { FenceAgentMetadata } from '../../core/input.js';

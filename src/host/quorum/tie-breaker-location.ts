@@ -1,4 +1,5 @@
 /** Finds a tie-breaker that runs on this node, even under an address or a name that the file does not give the node. */
+
 import type { Cluster } from '../../config/cluster.js';
 import { configuredArbiter } from '../../config/model/arbiter.js';
 import { hasVotingArbiter } from '../../core/configured/arbiter-location.js';

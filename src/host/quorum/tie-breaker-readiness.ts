@@ -1,4 +1,5 @@
 /** Checks whether this node can use the cluster's tie-breaker. */
+
 import { TieBreakerArbiter } from '../../../drivers/arbiter/tie-breaker/client.js';
 import {
   describeTieBreaker,

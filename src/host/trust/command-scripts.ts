@@ -2,6 +2,7 @@
  * Finds the files that a command executes besides its program: the script of an interpreter, the program behind a
  * wrapper such as env, and the commands in `sh -c`. Other arguments are data, which any user may own.
  */
+
 import { basename, isAbsolute } from 'node:path';
 
 export interface CommandScript {

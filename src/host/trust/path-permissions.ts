@@ -3,11 +3,12 @@
  * (drivers/agent/trust.ts), such a file may be below a sticky directory, where only its owner can replace it. All calls
  * are asynchronous, because the file system may hang.
  */
+
 import { constants, type Stats } from 'node:fs';
 import { lstat, readlink } from 'node:fs/promises';
 import { dirname, isAbsolute, join } from 'node:path';
-import { shellWord } from '../../config/shell-quote.js';
 import { toolOutput } from '../../../drivers/host-tool.js';
+import { shellWord } from '../../config/shell-quote.js';
 
 const STICKY = 0o1000;
 /** The maximum number of symbolic links that the kernel follows (path_resolution(7)). */

@@ -1,5 +1,8 @@
 /** The catalog of alarms: what each code means, how it affects clients, and what to do. docs/reference/alarms.md is generated from it. */
+
+import type { AlarmFacts, AlarmPlace } from '../../core/reporting/alarm.js';
 import type { AlarmName } from '../../core/reporting/cause.js';
+import type { AlarmWords } from '../../core/status.js';
 import { CONFIGURATION_ALARMS } from './catalog/configuration-alarms.js';
 import { DAEMON_ALARMS } from './catalog/daemon-alarms.js';
 import { NETWORK_ALARMS } from './catalog/network-alarms.js';
@@ -7,8 +10,6 @@ import { NODE_ALARMS } from './catalog/node-alarms.js';
 import { PACKAGE_ALARMS } from './catalog/package-alarms.js';
 import { QUORUM_ALARMS } from './catalog/quorum-alarms.js';
 import type { AlarmEntries, AlarmEntry, WordedAlarmEntry } from './entry.js';
-import type { AlarmFacts, AlarmPlace } from '../../core/reporting/alarm.js';
-import type { AlarmWords } from '../../core/status.js';
 
 /** The alarms by topic, under the headings of the reference page. */
 export const ALARM_GROUPS: Readonly<Record<string, AlarmEntries>> = {

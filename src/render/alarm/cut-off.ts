@@ -1,4 +1,5 @@
 /** Words the state of a node that has lost its peers and its ping targets together, while its links are still up. */
+
 import type { NodeStatus } from '../../core/status.js';
 import { abbreviateList } from '../text/words.js';
 

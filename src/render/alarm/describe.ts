@@ -1,4 +1,5 @@
 /** Decides how severe an alarm is and what it means for clients at this moment. Status, console, metrics and notifications all use it. */
+
 import { shellWord } from '../../config/shell-quote.js';
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/ignored-peers.js';
 import type { Alarm, NodeStatus, AlarmSubject } from '../../core/status.js';

@@ -1,7 +1,8 @@
 /** Defines the structure of an entry in the alarm catalog. */
-import type { AlarmName } from '../../core/reporting/cause.js';
-import type { PackageNotUpReason } from '../../core/reporting/availability.js';
+
 import type { AlarmFacts, AlarmPlace } from '../../core/reporting/alarm.js';
+import type { PackageNotUpReason } from '../../core/reporting/availability.js';
+import type { AlarmName } from '../../core/reporting/cause.js';
 import type { AlarmWords } from '../../core/status.js';
 
 /** The names of what a problem is about. `node` is the node that has the fault, or that raised the alarm. */

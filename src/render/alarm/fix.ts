@@ -1,4 +1,5 @@
 /** Words the command that ends a problem, together with the condition under which it may be run. */
+
 import { commandLine, type ClusterRequest } from '../../core/request.js';
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
 

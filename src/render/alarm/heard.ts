@@ -1,4 +1,5 @@
 /** Determines from a node's status which nodes it sees as online. */
+
 import type { NodeStatus } from '../../core/status.js';
 
 /** Returns the node itself and its peers that are alive or only suspect. */

@@ -1,12 +1,7 @@
 /** Reads each package's record of availability from the status of one node, and maps it to the verdict that people see. */
-import { describeProbableCutOff } from './cut-off.js';
+
 import { memoizeByObject } from '../../core/base/computed-once.js';
-import type { AlarmName } from '../../core/reporting/cause.js';
-import { isNodeOnline } from './heard.js';
-import type { Alarm, NodeStatus, PackageStatus } from '../../core/status.js';
-import type { Doubt } from '../../core/reporting/status-details.js';
-import type { Reason } from '../../core/reporting/reason.js';
-import { describeReason } from '../wording/reasons.js';
+import { formatPackageLabel, namesForLabel } from '../../core/placement/reporting/wording.js';
 import {
   assessAvailability,
   findServiceFault,
@@ -15,8 +10,14 @@ import {
   type PackageNotUpReason,
   type ServiceFault,
 } from '../../core/reporting/availability.js';
-import { formatPackageLabel, namesForLabel } from '../../core/placement/reporting/wording.js';
+import type { AlarmName } from '../../core/reporting/cause.js';
+import type { Reason } from '../../core/reporting/reason.js';
+import type { Doubt } from '../../core/reporting/status-details.js';
+import type { Alarm, NodeStatus, PackageStatus } from '../../core/status.js';
+import { describeReason } from '../wording/reasons.js';
 import { describeServiceFault } from '../wording/service-fault.js';
+import { describeProbableCutOff } from './cut-off.js';
+import { isNodeOnline } from './heard.js';
 
 /**
  * `critical` means that clients are affected or that split brain is possible. `warning` means a fault that does not

@@ -2,9 +2,10 @@
  * Renders lanes over time as SVG. One drawing holds the labels, which stay in view, and another holds the bars, which
  * scroll if needed.
  */
+
 import type { Ms } from '../../core/base/time.js';
-import type { TimelineLane, LaneGroup, LaneSegment } from './lane.js';
 import { markup, type Markup } from '../html/markup.js';
+import type { TimelineLane, LaneGroup, LaneSegment } from './lane.js';
 import { assignNonOverlappingMarkerRows, timeAxis, type TimeAxis } from './time-axis.js';
 
 export interface ChartedScenarioStep {

@@ -2,6 +2,7 @@
  * Defines the parts of a lane (one row of the timeline chart), and a builder that turns state changes into the lane's
  * bars.
  */
+
 import type { Ms } from '../../core/base/time.js';
 import type { PaletteColorName } from '../html/palette.js';
 

@@ -1,4 +1,5 @@
 /** Defines what the lanes of a node are drawn from. */
+
 import type { Ms } from '../../core/base/time.js';
 import type { JournalEntry } from '../../core/status.js';
 

@@ -2,12 +2,13 @@
  * Builds the chart rows (lanes) of one node from its event log: NICs, election role, lease, nftables rules, packages,
  * peers and alarms.
  */
-import { nicStateLabel, nodeStateLabel } from '../events/states.js';
+
 import type { Ms } from '../../core/base/time.js';
-import type { ScenarioLayout } from './site-layout.js';
-import type { DaemonDowntimePeriod, NodeLogEntry } from './node-history.js';
-import { LaneSegmentBuilder, type TimelineLane, type LaneGroup } from './lane.js';
+import { nicStateLabel, nodeStateLabel } from '../events/states.js';
 import type { PaletteColorName } from '../html/palette.js';
+import { LaneSegmentBuilder, type TimelineLane, type LaneGroup } from './lane.js';
+import type { DaemonDowntimePeriod, NodeLogEntry } from './node-history.js';
+import type { ScenarioLayout } from './site-layout.js';
 
 /** The neutral tone for a state that is neither good nor bad. */
 const NEUTRAL = { tone: 'quiet' } as const;

@@ -2,6 +2,7 @@
  * Computes the positions in the topology diagram, from top to bottom: clients, switches, nodes, private switches and
  * the serial line.
  */
+
 import type { ScenarioLayout, ScenarioLayoutNic } from './site-layout.js';
 
 export interface Box {

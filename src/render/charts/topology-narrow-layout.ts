@@ -2,6 +2,7 @@
  * Lays out the topology diagram for a phone. Clients and nodes form one column. The public switches are vertical bars
  * on its left, and the private switches are on its right, so the drawing grows only in height.
  */
+
 import type { ScenarioLayout, ScenarioLayoutNic } from './site-layout.js';
 import type { Box, CableLayout, NicBox, TopologyLayout } from './topology-layout.js';
 

@@ -1,9 +1,10 @@
 /** Renders the cluster as SVG, with its components, its cables, and marks on what has failed. */
-import type { ScenarioLayout, ScenarioLayoutNic } from './site-layout.js';
-import { truncateToWidth, textWidthPx } from './chart.js';
+
 import { markup, type Markup } from '../html/markup.js';
 import type { PaletteColorName } from '../html/palette.js';
+import { truncateToWidth, textWidthPx } from './chart.js';
 import { diagramElementKey, type TopologyDiagramElement, type DiagramElementMark } from './diagram-element.js';
+import type { ScenarioLayout, ScenarioLayoutNic } from './site-layout.js';
 import { wideLayout, type Box, type CableLayout, type NicBox, type TopologyLayout } from './topology-layout.js';
 import { narrowLayout } from './topology-narrow-layout.js';
 

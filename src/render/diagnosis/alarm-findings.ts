@@ -1,10 +1,11 @@
 /** Turns alarms into findings, and knows which faults raise which other alarms. */
-import { catalogEntry } from '../alarm/catalog.js';
-import { describeAlarms, type AlarmDescription } from '../alarm/describe.js';
-import { networksDown } from '../alarm/service-state.js';
+
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/ignored-peers.js';
 import type { AlarmFacts } from '../../core/reporting/alarm.js';
 import type { NodeStatus } from '../../core/status.js';
+import { catalogEntry } from '../alarm/catalog.js';
+import { describeAlarms, type AlarmDescription } from '../alarm/describe.js';
+import { networksDown } from '../alarm/service-state.js';
 import { locationText } from '../text/fault-text.js';
 import { absentFarNode } from './cable-ends.js';
 import { createFact, type ProblemKind } from './fact.js';

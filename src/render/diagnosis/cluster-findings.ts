@@ -1,7 +1,8 @@
 /** Finds the problems of nodes, heartbeat paths and quorum that have no alarm, and the restrictions that operators have set. */
-import { lostQuorumPhrase } from '../alarm/service-state.js';
-import { startDaemonFix } from '../alarm/fix.js';
+
 import type { NodeStatus } from '../../core/status.js';
+import { startDaemonFix } from '../alarm/fix.js';
+import { lostQuorumPhrase } from '../alarm/service-state.js';
 import { nodeStateLabel } from '../events/states.js';
 import { formatTimeSpan } from '../text/words.js';
 import { causesOfPathFailure, causesOfSilence } from './alarm-findings.js';

@@ -1,6 +1,7 @@
 /** Defines a single problem of the cluster, before it is connected to its causes and consequences. */
-import type { Fix } from '../alarm/fix.js';
+
 import type { Ms } from '../../core/base/time.js';
+import type { Fix } from '../alarm/fix.js';
 import type { Fact } from './fact.js';
 
 /** At least one of the two is present. */

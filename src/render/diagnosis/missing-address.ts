@@ -1,4 +1,5 @@
 /** Explains what follows when the host takes a node's own address away, as it does when a DHCP lease ends. */
+
 import type { AlarmFacts } from '../../core/reporting/alarm.js';
 import type { Alarm, NodeStatus } from '../../core/status.js';
 import { catalogEntry } from '../alarm/catalog.js';

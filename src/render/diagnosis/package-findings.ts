@@ -1,4 +1,6 @@
 /** Reports the verdict on each package that is not fully served. Packages with the same cause and fix share one finding. */
+
+import type { NodeStatus } from '../../core/status.js';
 import { catalogEntry } from '../alarm/catalog.js';
 import {
   lostQuorumPhrase,
@@ -8,7 +10,6 @@ import {
   type Availability,
   type ServiceState,
 } from '../alarm/service-state.js';
-import type { NodeStatus } from '../../core/status.js';
 import { abbreviateList } from '../text/words.js';
 import { createFact, type Fact } from './fact.js';
 import type { Finding, PackageCause, Topic } from './finding.js';

@@ -1,8 +1,9 @@
 /** Finds the ports of bonds that are down or have failed, and the other findings that such a port explains. */
+
 import type { NodeStatus } from '../../core/status.js';
 import { describeProbableCutOff } from '../alarm/cut-off.js';
-import { serviceStates } from '../alarm/service-state.js';
 import { onlineNodeNames } from '../alarm/heard.js';
+import { serviceStates } from '../alarm/service-state.js';
 import { isPortFaulty, netsOfNic, portsOfNode, type KnownPort } from '../bond-ports.js';
 import { portReasonSuffix } from '../text/bond-words.js';
 import { formatAttachment } from '../text/fault-text.js';

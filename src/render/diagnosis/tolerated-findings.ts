@@ -2,6 +2,7 @@
  * Finds the states that the cluster tolerates. `baton status` lists them only through their consequences, such as a package
  * without a standby, but notifications report when each begins and ends.
  */
+
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
 import { onlineNodeNames } from '../alarm/heard.js';
 import { failingWeightedCheck } from '../alarm/service-state.js';

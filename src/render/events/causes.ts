@@ -1,4 +1,5 @@
 /** Explains the cause codes of events and decisions. Each explanation is a clause that can follow "because". */
+
 import type { Cause } from '../../core/reporting/cause.js';
 import type { PlacementCause } from '../../core/reporting/placement-causes.js';
 import { lookUpCode } from './states.js';

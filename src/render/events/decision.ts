@@ -1,4 +1,5 @@
 /** Formats the decisions that `baton why` prints. The JSON output keeps the codes and the keys of the evidence. */
+
 import type { DecisionExplanation, NodeStatus } from '../../core/status.js';
 import { explainCause } from './causes.js';
 import { runStatePhrase } from './sentence.js';

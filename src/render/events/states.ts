@@ -2,6 +2,7 @@
  * Provides the labels that operators see for the state codes of interfaces and nodes. JSON, metrics and stored events
  * keep the codes.
  */
+
 import type { HealthReason } from '../../core/reporting/nic-health.js';
 
 /** Maps each reason for a NIC's health state to a label that fits a table cell and a clause that explains it. */

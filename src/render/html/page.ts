@@ -2,6 +2,7 @@
  * Renders the frame of every HTML report, as one self-contained page. The browser script adds a timeline search and
  * shows the time under the pointer. The page is readable without it.
  */
+
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { packageVersion } from '../../config/version.js';

@@ -2,6 +2,7 @@
  * Defines the light and dark color schemes of the HTML reports. No color carries meaning alone: bars have labels and
  * marks have shapes.
  */
+
 import { markup, trustedMarkup, type Markup } from './markup.js';
 
 /** The colors of a bar's fill, edge and label. */

@@ -1,4 +1,5 @@
 /** Formats what baton avoids for `baton why`. */
+
 import type { Avoidance } from '../../core/base/avoidance.js';
 import type { NodeStatus } from '../../core/status.js';
 import { describeAvoidance } from '../wording/avoidances.js';

@@ -1,4 +1,5 @@
 /** Words the state of a bond's port, for the terminal, the event log and the web console. */
+
 import type { BondPortStatus } from '../../core/reporting/bond-status.js';
 import { lookUpCode } from '../events/states.js';
 

@@ -2,6 +2,7 @@
  * Colors output, but only on terminals and unless NO_COLOR is set (no-color.org). Other control sequences are escaped
  * instead of being sent to the terminal.
  */
+
 import { escapeControlCharacters } from '../../config/reading/characters.js';
 
 export interface Colorizer {

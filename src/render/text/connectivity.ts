@@ -1,4 +1,5 @@
 /** Collects what the status says about each network into its connectivity matrix. */
+
 import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { LinkDetails, PathQualityStatus } from '../../core/reporting/link-status.js';
 import type { NetStatus, NodeStatus } from '../../core/status.js';

@@ -1,9 +1,10 @@
 /** Formats event log entries as single lines, and formats the decisions that `baton why` shows. */
+
+import { hasTrait } from '../../core/event-catalog.js';
 import type { JournalLine } from '../../core/reporting/daemon-status.js';
+import type { DecisionExplanation } from '../../core/status.js';
 import { decisionCauseText, decisionHeadline, formatEvidenceItem } from '../events/decision.js';
 import { eventSentence } from '../events/sentence.js';
-import { hasTrait } from '../../core/event-catalog.js';
-import type { DecisionExplanation } from '../../core/status.js';
 import type { Colorizer } from './colors.js';
 import { formatTimeSpan } from './words.js';
 

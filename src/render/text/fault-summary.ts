@@ -1,4 +1,5 @@
 /** Lists the faults of several networks together, each once and with the name of its network. */
+
 import { silentNodesOf } from '../../core/health/quality/dead-parts.js';
 import { nodeOf } from '../../core/health/state.js';
 import type { FaultyPathState, LinkFaultStatus, LinkQualityStatus } from '../../core/reporting/link-status.js';

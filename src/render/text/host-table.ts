@@ -1,4 +1,5 @@
 /** Formats the links of the whole cluster, with a row for each host and a column for each network. */
+
 import type { ConfiguredNics, NodeStatus } from '../../core/status.js';
 import { configuredNics, networkNames, nicCondition, standbyInUse } from '../host-nics.js';
 import { nodeStateText } from './cluster-text.js';

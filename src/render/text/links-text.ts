@@ -1,19 +1,20 @@
 /** Formats the output of `baton links`: each NIC with its link, the evidence for its health, and its paths. */
+
 import { shellWord } from '../../config/shell-quote.js';
-import { avoidancesOf, avoidanceText } from './avoided-text.js';
+import type { BondPortStatus } from '../../core/reporting/bond-status.js';
 import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
-import { measuredPaths } from '../measured-paths.js';
-import { nicStateLabel } from '../events/states.js';
+import type { LinkDetails, PathQualityStatus } from '../../core/reporting/link-status.js';
+import type { NicCondition, NicHealth, NicStatus, NodeStatus, PeerStatus } from '../../core/status.js';
 import { isPortFaulty, type KnownPort } from '../bond-ports.js';
 import { adviceLines } from '../diagnosis/diagnose.js';
 import { portFindings } from '../diagnosis/port-findings.js';
+import { nicStateLabel } from '../events/states.js';
+import { measuredPaths } from '../measured-paths.js';
+import { avoidancesOf, avoidanceText } from './avoided-text.js';
 import { portReasonSuffix, portStateLabel } from './bond-words.js';
-import { formatAttachment } from './fault-text.js';
-import type { BondPortStatus } from '../../core/reporting/bond-status.js';
-import type { LinkDetails, PathQualityStatus } from '../../core/reporting/link-status.js';
-import type { NicCondition, NicHealth, NicStatus, NodeStatus, PeerStatus } from '../../core/status.js';
 import type { Colorizer } from './colors.js';
 import { summarizeFaults } from './fault-summary.js';
+import { formatAttachment } from './fault-text.js';
 import { formatDropped, formatErrors, formatLatency, formatSpeed, formatSwitchPort } from './link-words.js';
 import { lossText } from './matrix-text.js';
 import { formatTable } from './table.js';

@@ -1,4 +1,5 @@
 /** Words the loss on a network that no located fault explains. */
+
 import type { LinkDetails, LinkQualityStatus } from '../../core/reporting/link-status.js';
 import type { NodeStatus } from '../../core/status.js';
 import { isTargetPath, measuredPaths } from '../measured-paths.js';

@@ -1,4 +1,5 @@
 /** Formats one network for `baton why`: its faults, and the interfaces of all hosts on it. */
+
 import type { NodeStatus } from '../../core/status.js';
 import { describeAlarms } from '../alarm/describe.js';
 import { configuredNics } from '../host-nics.js';

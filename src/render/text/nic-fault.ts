@@ -1,4 +1,5 @@
 /** Says in a few words what is wrong with an interface of any host, for a cell of a table. */
+
 import { namesSwitchOrTrunk } from '../../core/health/quality/dead-parts.js';
 import { nodeOf } from '../../core/health/state.js';
 import type { LinkFaultStatus, LinkQualityStatus, PathQualityStatus } from '../../core/reporting/link-status.js';

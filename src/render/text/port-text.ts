@@ -1,4 +1,5 @@
 /** Describes what clients get from the ports of a package. */
+
 import type { ServicePort } from '../../core/io/probe-io.js';
 import type { PortStatus } from '../../core/reporting/status-details.js';
 import type { PackageStatus } from '../../core/status.js';

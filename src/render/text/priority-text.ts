@@ -1,4 +1,5 @@
 /** Formats a package's node priorities and its pending failback for `baton status` and `baton why`. */
+
 import type { PackageStatus } from '../../core/status.js';
 import { formatTimeSpan } from './words.js';
 

@@ -1,4 +1,5 @@
 /** Describes the state of a provider address for `baton why` and the web console. */
+
 import type { ProviderAddressStatus } from '../../core/status.js';
 import { formatTimeSpan } from './words.js';
 

@@ -1,4 +1,5 @@
 /** Describes a drain and its result, and why the planned moves of a package are not relayed. */
+
 import type { Ms } from '../../core/base/time.js';
 import type { DrainOutcome } from '../../core/io/relay.js';
 import type { PackageStatus } from '../../core/status.js';

@@ -1,4 +1,5 @@
 /** Adds the dead paths to the status of a daemon up to version 0.4.0, which reports only the poll frames that arrived. */
+
 import { NO_LINK } from '../../core/health/quality/delivery.js';
 import { locateFaults } from '../../core/health/quality/locate.js';
 import { nodeOf } from '../../core/health/state.js';

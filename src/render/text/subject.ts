@@ -1,6 +1,7 @@
 /** Selects the events and alarms that concern a given package, node, NIC or network. */
-import type { JournalLine } from '../../core/reporting/daemon-status.js';
+
 import { eventTraits } from '../../core/event-catalog.js';
+import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import type { NodeStatus, PeerStatus } from '../../core/status.js';
 import { portsOfNode, type KnownPort } from '../bond-ports.js';
 

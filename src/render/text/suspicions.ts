@@ -1,4 +1,5 @@
 /** Presents the faults of dead paths as the `suspicions` in the JSON output of `baton links --matrix` and `baton test`. */
+
 import type { LinkFaultStatus } from '../../core/reporting/link-status.js';
 import { faultSentence } from './fault-text.js';
 

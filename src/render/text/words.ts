@@ -1,4 +1,5 @@
 /** Formats numbers and durations for display. */
+
 import type { Ms } from '../../core/base/time.js';
 
 /** Formats a duration, for example as `340 ms`, `12 s`, `3 min 5 s`, `2 h 10 min` or `4 d 3 h`. */

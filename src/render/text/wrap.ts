@@ -1,4 +1,5 @@
 /** Breaks text into lines that fit a terminal. */
+
 import { fitsWidth, visibleWidth } from './table.js';
 
 export const LINE_WIDTH = 100;

@@ -1,4 +1,5 @@
 /** Words what baton avoids, as a phrase that can follow "avoids". */
+
 import type { Avoidance } from '../../core/base/avoidance.js';
 
 const PHRASES: Record<Avoidance['cause'], (avoidance: Avoidance) => string> = {

@@ -1,10 +1,11 @@
 /** Describes checks, their failures and the ends of commands. */
+
 import type { CheckTarget } from '../../config/cluster.js';
 import type { CheckEndpoint } from '../../config/model/check-endpoint.js';
-import type { AgentOutcome, CheckFailure, ProgramRun } from '../../core/input.js';
-import { lastOutputLineAsErrorSuffix } from '../../core/reporting/journal.js';
-import { OCF_EXIT_CODE_TEXTS, preferOcfExitReason } from '../../core/placement/ocf.js';
 import { redactUrlQuery } from '../../core/configured/secret.js';
+import type { AgentOutcome, CheckFailure, ProgramRun } from '../../core/input.js';
+import { OCF_EXIT_CODE_TEXTS, preferOcfExitReason } from '../../core/placement/ocf.js';
+import { lastOutputLineAsErrorSuffix } from '../../core/reporting/journal.js';
 
 /** Names a check. The arguments of a command and the query of a URL are omitted, because they may contain a password. */
 export function describeCheck(check: CheckTarget): string {

@@ -1,10 +1,11 @@
 /** Collects the sentences that the state machine puts into its status, its event log and its answers. */
+
 import { memoizeByObject } from '../../core/base/computed-once.js';
 import type { Wording } from '../../core/reporting/wording.js';
 import { alarmWords } from '../alarm/catalog.js';
 import { describeAvoidance } from './avoidances.js';
-import { describeReasonWithAdvice } from './reasons.js';
 import { describeAgentOutcome, describeCheck, describeCheckFailure, describeRunEnd } from './checks.js';
+import { describeReasonWithAdvice } from './reasons.js';
 import { describeReachability, describeStandbyFault, quorumWaitWords } from './status-details.js';
 
 export const ENGLISH: Wording = {

@@ -1,12 +1,13 @@
 /** Words the alarms about the quality and the cabling of links. They say where the fault is, what baton did, and what clients notice. */
-import type { AlarmFacts, LossOutcome, SegmentNic, AlarmPlace } from '../../core/reporting/alarm.js';
+
 import type { Ms } from '../../core/base/time.js';
+import type { AlarmFacts, LossOutcome, SegmentNic, AlarmPlace } from '../../core/reporting/alarm.js';
 import type { LinkFaultStatus } from '../../core/reporting/link-status.js';
 import { formatLossRatio } from '../../core/reporting/loss-text.js';
-import { advised } from '../alarm/entry.js';
-import { faultObservation, locationText } from '../text/fault-text.js';
 import type { AlarmWords } from '../../core/status.js';
 import { onlyMonitors } from '../../core/takeover/host/involvement.js';
+import { advised } from '../alarm/entry.js';
+import { faultObservation, locationText } from '../text/fault-text.js';
 
 const LOSES = { sends: 'sends', receives: 'should receive', both: 'sends and receives' } as const;
 const TRAFFIC_STAYS = {

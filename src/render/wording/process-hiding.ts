@@ -1,4 +1,5 @@
 /** Words the effect of the mount option `hidepid` and its remedy, for the alarm, `baton apply` and `baton doctor`. */
+
 import type { AlarmFacts } from '../../core/reporting/alarm.js';
 
 export function describeProcessHiding({ hidepid, gid, packages }: AlarmFacts['processes-hidden']): {

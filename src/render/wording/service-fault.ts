@@ -1,4 +1,5 @@
 /** Describes why clients are cut off from a package that is running. */
+
 import type { ServiceFault } from '../../core/reporting/availability.js';
 
 /** Returns a clause without a capital or a period. */

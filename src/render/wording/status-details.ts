@@ -1,4 +1,5 @@
 /** Describes quorum waits, reachability and the faults of standby NICs. */
+
 import { describeNicHealth, verdictLabel } from '../../core/health/interfaces/verdict.js';
 import { ARBITER_VOTER_NAME } from '../../core/membership/replication/cluster-state.js';
 import { voterDisplayName } from '../../core/membership/status.js';

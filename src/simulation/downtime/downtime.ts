@@ -2,6 +2,7 @@
  * Defines downtime for scenarios, `baton what-if` and `baton audit`. A package is down while a client is not served, which is the
  * union of the gaps in the pings, the failed attempts on its ports, and the time in which its service or programs are down.
  */
+
 import type { ScenarioTestEnvironment } from '../../../drivers/lab.js';
 import type { Fault, Scenario } from '../../../drivers/scenario/scenario.js';
 import type { Ms } from '../../core/base/time.js';

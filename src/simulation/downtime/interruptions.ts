@@ -2,6 +2,7 @@
  * Collects the evidence that a package's clients were not served. It comes from the clients, the injected faults and the
  * processes of the programs, and never from a daemon's own status.
  */
+
 import { isDeepStrictEqual } from 'node:util';
 import {
   PORT_ATTEMPT_EVERY_MS,

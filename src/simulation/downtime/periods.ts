@@ -1,4 +1,5 @@
 /** Computes with sets of periods. A period includes its start, but not its end. */
+
 import type { Ms } from '../../core/base/time.js';
 
 export interface Period {

@@ -1,4 +1,5 @@
 /** Determines when a node could not have served a package, from the injected faults and from the processes of its programs. */
+
 import type { FaultInterval, ProgramInterval, ScenarioTestEnvironment } from '../../../drivers/lab.js';
 import { allParsedClusters } from '../../../drivers/scenario/parsed-cluster.js';
 import type { Fault, Scenario } from '../../../drivers/scenario/scenario.js';

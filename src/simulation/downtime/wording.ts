@@ -1,4 +1,5 @@
 /** Describes downtime and its causes in words. */
+
 import type { Ms } from '../../core/base/time.js';
 import type { DowntimePeriod } from './downtime.js';
 import type { DowntimeCause, Interruption } from './interruptions.js';

@@ -2,13 +2,14 @@
  * Generates campaigns: related injections that affect several nodes in turn, such as maintenance by an operator, a
  * power cut or a series of rack failures.
  */
+
 import type { Random } from '../../../drivers/simulator/random.js';
 import type { Ms } from '../../core/base/time.js';
 import type { OperatorRequest } from '../../core/request.js';
-import { chance, pick, shuffled, randomDuration } from './sampling.js';
+import { generateLeaderChanges, generateSingleCheckFailures } from './check-faults.js';
 import { LONG_FAULT_MS, pickNode } from './fault-kinds.js';
 import type { Injection } from './injection.js';
-import { generateLeaderChanges, generateSingleCheckFailures } from './check-faults.js';
+import { chance, pick, shuffled, randomDuration } from './sampling.js';
 import type { GeneratedCluster } from './topology.js';
 
 interface Campaign {

@@ -2,11 +2,12 @@
  * Generates faults of individual health checks: a change of leader, and one check of a package that fails while the
  * other passes.
  */
+
 import type { Random } from '../../../drivers/simulator/random.js';
 import type { Ms } from '../../core/base/time.js';
+import { LONG_FAULT_MS, pickNode } from './fault-kinds.js';
 import { faultAt, type Injection } from './injection.js';
 import { pick, randomDuration } from './sampling.js';
-import { LONG_FAULT_MS, pickNode } from './fault-kinds.js';
 import type { GeneratedCluster } from './topology.js';
 
 interface Checked {

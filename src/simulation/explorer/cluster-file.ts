@@ -2,9 +2,10 @@
  * Generates a random configuration file for the explorer. The parser decides what is valid, and a rejected file is
  * generated again.
  */
+
 import type { Random } from '../../../drivers/simulator/random.js';
-import { chance, pick, pickWeighted } from './sampling.js';
 import { generatePackages, type AddressFamilies } from './packages.js';
+import { chance, pick, pickWeighted } from './sampling.js';
 import {
   ETCD_ADDRESSES,
   ROUTER_ADDRESSES,

@@ -5,17 +5,20 @@
  *   seed ─▶ topology, schedule ─▶ injector ─▶ simulator ──▶ invariants ─▶ report
  *                                    └─▶ executed steps ─▶ an equivalent scenario
  */
+
 import { createHash } from 'node:crypto';
+import { getNamedConfig, scenarioAfterConfigChange } from '../../../drivers/scenario/floating.js';
+import { parseFault, type Scenario } from '../../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { Random } from '../../../drivers/simulator/random.js';
 import type { Ms } from '../../core/base/time.js';
-import type { Violation } from '../report.js';
-import { getNamedConfig, scenarioAfterConfigChange } from '../../../drivers/scenario/floating.js';
 import { findConvergenceProblems } from '../invariant/convergence.js';
 import { SimulatedClusterFacts } from '../invariant/scene.js';
-import { parseFault, type Scenario } from '../../../drivers/scenario/scenario.js';
-import { strategyForSeed, generateWithStrategy } from './strategy-registry.js';
-import { NodePlaceholderAssignment } from './role-assignment.js';
+import type { Violation } from '../report.js';
+import { ANY_RUNNING_NODE } from './fault-kinds.js';
+import type { Injection } from './injection.js';
+import { FaultInjector } from './injector.js';
+import type { RecordedScenario } from './recorded-scenario.js';
 import {
   CLEANUP_AT_MS,
   lossAlarmClearsMs,
@@ -28,12 +31,10 @@ import {
   nicUnlockCommands,
   isKeyRotationStep,
 } from './recovery.js';
-import { ANY_RUNNING_NODE } from './fault-kinds.js';
-import type { Injection } from './injection.js';
-import { generateSchedule, type InjectionSchedule } from './schedule.js';
-import type { RecordedScenario } from './recorded-scenario.js';
 import { RelayStepTracker, type RelayStep } from './relay-steps.js';
-import { FaultInjector } from './injector.js';
+import { NodePlaceholderAssignment } from './role-assignment.js';
+import { generateSchedule, type InjectionSchedule } from './schedule.js';
+import { strategyForSeed, generateWithStrategy } from './strategy-registry.js';
 import { generateCluster, type GeneratedCluster } from './topology.js';
 
 export interface SeedReport {

@@ -1,8 +1,9 @@
 /** Defines the kinds of individual faults that the explorer injects, and the fraction of seeds that include each kind. */
+
 import type { Random } from '../../../drivers/simulator/random.js';
 import type { Ms } from '../../core/base/time.js';
-import { chance, pick, shuffled, randomDuration } from './sampling.js';
 import { generateProgramFault } from './programs.js';
+import { chance, pick, shuffled, randomDuration } from './sampling.js';
 import type { GeneratedCluster } from './topology.js';
 
 /** Placeholders that are resolved to a node name when the fault is injected. */

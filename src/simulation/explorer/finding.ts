@@ -1,7 +1,8 @@
 /** Reports a seed that violated an invariant: the time of the violation, and a minimal scenario that reproduces it. */
+
 import type { ExploredSeed, SeedReport } from './exploration.js';
-import { shrinkScenario } from './shrink.js';
 import { formatScenarioYaml } from './recorded-scenario.js';
+import { shrinkScenario } from './shrink.js';
 
 export interface FailingSeedReport extends SeedReport {
   /** The trace lines around the first violation. */

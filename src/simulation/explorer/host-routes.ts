@@ -1,4 +1,5 @@
 /** Gives some random clusters the routes of an ordinary server, which every interface failover must preserve. */
+
 import type { Random } from '../../../drivers/simulator/random.js';
 import { chance } from './sampling.js';
 import { ROUTER_ADDRESSES, SECOND_PING_TARGET_ADDRESSES } from './wiring.js';

@@ -2,21 +2,22 @@
  * Applies generated injections. It replaces placeholders with node names, skips injections that no longer apply, and
  * records what was actually done.
  */
+
+import { formatOperatorCommand } from '../../../drivers/scenario/operate.js';
+import { parseFault } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Ms } from '../../core/base/time.js';
 import type { MembershipState } from '../../core/membership/membership.js';
-import { formatOperatorCommand } from '../../../drivers/scenario/operate.js';
-import { parseFault } from '../../../drivers/scenario/scenario.js';
-import type { NodePlaceholderAssignment } from './role-assignment.js';
 import { ANY_RUNNING_NODE, COORDINATOR_PLACEHOLDER, PACKAGE_OWNER_PLACEHOLDER } from './fault-kinds.js';
+import type { Injection } from './injection.js';
 import {
   hasUnrepairableArbiterBlock,
   isSafeToEraseArbiter,
   isSafeToInjectDiskLoss,
   isSafeToCorruptArbiterBlock,
 } from './losses.js';
-import type { Injection } from './injection.js';
 import type { RecordedStep } from './recorded-scenario.js';
+import type { NodePlaceholderAssignment } from './role-assignment.js';
 import type { GeneratedCluster } from './topology.js';
 
 const UNPLUGGED_MS: Ms = 100;

@@ -1,4 +1,5 @@
 /** Explores many seeds in worker processes, so that the exploration can be canceled and can report its progress. */
+
 import { fileURLToPath } from 'node:url';
 import { serveWorkerTasks, runWorkerPool } from '../worker-pool.js';
 import { exploreSeed } from './exploration.js';

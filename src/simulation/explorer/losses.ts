@@ -2,6 +2,7 @@
  * Decides which stored state the explorer may destroy without destroying a majority. That depends on what the disks
  * hold. Which nodes must then recover is decided without them, in `invariant/voter-history.ts`.
  */
+
 import type { Network } from '../../../drivers/simulator/network/network.js';
 import {
   ARBITER_VOTER_NAME,

@@ -5,8 +5,9 @@
  * that happens about once in half a year at 20% loss per direction, once in three hours at 36% (20% on each of two
  * cables), and once in five minutes at 49% (three cables).
  */
-import type { Random } from '../../../drivers/simulator/random.js';
+
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
+import type { Random } from '../../../drivers/simulator/random.js';
 import { chance, pick } from './sampling.js';
 import { parseScenarioConfigs, type GeneratedCluster } from './topology.js';
 

@@ -1,7 +1,8 @@
 /** Generates random packages with their eligible nodes, addresses, health checks and programs. */
+
 import type { Random } from '../../../drivers/simulator/random.js';
-import { chance, pick, shuffled, randomDuration, pickWeighted } from './sampling.js';
 import { generatePrograms } from './programs.js';
+import { chance, pick, shuffled, randomDuration, pickWeighted } from './sampling.js';
 import type { GeneratedNet } from './wiring.js';
 
 export type AddressFamilies = readonly ('four' | 'six')[];

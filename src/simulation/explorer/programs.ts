@@ -1,4 +1,5 @@
 /** Generates the programs of a package and the faults that affect them. */
+
 import type { Random } from '../../../drivers/simulator/random.js';
 import { chance, pick, randomDuration } from './sampling.js';
 

@@ -1,8 +1,9 @@
 /** Records what happened to an explored cluster as a scenario. The same seed and the same steps reproduce the same run. */
-import { stringifyPortableYaml } from '../../config/portable-yaml.js';
-import type { Ms } from '../../core/base/time.js';
+
 import type { Scenario, ScenarioStep } from '../../../drivers/scenario/scenario.js';
 import { withinMsOf } from '../../../drivers/scenario/scenario.js';
+import { stringifyPortableYaml } from '../../config/portable-yaml.js';
+import type { Ms } from '../../core/base/time.js';
 
 export interface RecordedStep {
   /** The scenario time of the step, in whole milliseconds. */

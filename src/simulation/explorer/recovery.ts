@@ -2,13 +2,14 @@
  * Plans the recovery phase of an explored scenario: which nodes are healed, what an operator cleans up, and how soon
  * the cluster must reach a steady state.
  */
-import type { Cluster } from '../../config/cluster.js';
-import { paceOf } from '../../core/health/quality/pace.js';
+
 import type { Random } from '../../../drivers/simulator/random.js';
+import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../../core/base/time.js';
-import { chance, shuffled } from './sampling.js';
-import type { Injection } from './injection.js';
+import { paceOf } from '../../core/health/quality/pace.js';
 import type { VoterHistory } from '../invariant/voter-history.js';
+import type { Injection } from './injection.js';
+import { chance, shuffled } from './sampling.js';
 import type { InjectionSchedule } from './schedule.js';
 import type { GeneratedCluster } from './topology.js';
 

@@ -1,4 +1,5 @@
 /** Recognizes the steps of a relayed move in the daemons' actions, so that a fault can be injected at any of them. */
+
 import type { Action } from '../../core/action.js';
 import type { GateRelay } from '../../core/io/relay.js';
 

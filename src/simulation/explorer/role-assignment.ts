@@ -1,4 +1,5 @@
 /** Maps the placeholders that a strategy's schedule uses, such as `first`, to the actual nodes of the simulation. */
+
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { OperatorRequest } from '../../core/request.js';
 

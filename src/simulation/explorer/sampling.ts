@@ -1,4 +1,5 @@
 /** Provides random sampling functions on top of the seeded PRNG. */
+
 import type { Random } from '../../../drivers/simulator/random.js';
 import type { Ms } from '../../core/base/time.js';
 

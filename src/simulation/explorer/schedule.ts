@@ -2,14 +2,15 @@
  * Generates the injections of one seed in the style of swarm testing: each seed uses its own few kinds of faults and
  * its own pace.
  */
+
 import { Random } from '../../../drivers/simulator/random.js';
 import type { Ms } from '../../core/base/time.js';
-import type { Injection } from './injection.js';
 import { MULTI_NODE_FAULT_SEQUENCES } from './campaigns.js';
-import { chance, pick, randomDuration } from './sampling.js';
 import { applicableFaultKinds } from './fault-kinds.js';
-import type { GeneratedCluster } from './topology.js';
+import type { Injection } from './injection.js';
 import { generateNetworkNoise } from './network-noise.js';
+import { chance, pick, randomDuration } from './sampling.js';
+import type { GeneratedCluster } from './topology.js';
 
 export interface InjectionSchedule {
   /** Whether only tolerable network noise is injected, in which case nothing may fail over. */

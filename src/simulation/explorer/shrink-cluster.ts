@@ -2,6 +2,7 @@
  * Derives smaller clusters for the same recorded scenario. Each function returns null if there is nothing that it can
  * remove.
  */
+
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import type { RecordedScenario } from './recorded-scenario.js';
 

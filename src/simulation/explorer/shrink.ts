@@ -3,10 +3,11 @@
  * Zeller and Hildebrandt, 2002), then a smaller cluster, then rounder times. Each candidate is run as `baton scenario
  * run` would run it.
  */
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { runScenario } from '../scenario-run.js';
-import type { Violation } from '../report.js';
+
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
+import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { Violation } from '../report.js';
+import { runScenario } from '../scenario-run.js';
 import { toScenario, type RecordedStep, type RecordedScenario } from './recorded-scenario.js';
 import { withoutNode, withoutPackage, withoutPrivateNets } from './shrink-cluster.js';
 

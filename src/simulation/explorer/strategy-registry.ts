@@ -3,21 +3,22 @@
  * random, and omits everything irrelevant. Each has its own random stream, so that changes to other strategies do not
  * affect its seeds.
  */
+
 import { Random } from '../../../drivers/simulator/random.js';
-import { LINK_DETECTION_STRATEGIES } from './aim/link-detection.js';
 import { BYSTANDER_STRATEGIES } from './aim/bystanders.js';
 import { CONFIG_CHANGE_STRATEGIES } from './aim/config-changes.js';
-import { PARTITION_STRATEGIES } from './aim/partitions.js';
+import { ELECTION_STRATEGIES } from './aim/elections.js';
 import { FAILOVER_STRATEGIES } from './aim/failovers.js';
 import { FAULTY_PATH_STRATEGIES } from './aim/faulty-paths.js';
 import { FILES_LEFT_STRATEGIES } from './aim/files-left.js';
 import type { FaultInjectionStrategy, GeneratedClusterAndSchedule } from './aim/fixture.js';
-import { MAINTENANCE_STRATEGIES } from './aim/maintenance.js';
+import { LINK_DETECTION_STRATEGIES } from './aim/link-detection.js';
 import { LINK_STATE_STRATEGIES } from './aim/links.js';
 import { LOSSY_LINK_STRATEGIES } from './aim/lossy-links.js';
+import { MAINTENANCE_STRATEGIES } from './aim/maintenance.js';
 import { MISSED_CONFIG_STRATEGIES } from './aim/missed-config.js';
 import { NO_TARGET_STRATEGIES } from './aim/no-targets.js';
-import { ELECTION_STRATEGIES } from './aim/elections.js';
+import { PARTITION_STRATEGIES } from './aim/partitions.js';
 import { PRIORITY_STRATEGIES } from './aim/priorities.js';
 import { PROCEDURE_STRATEGIES } from './aim/procedures.js';
 import { PROGRAM_STRATEGIES } from './aim/programs.js';
@@ -26,10 +27,10 @@ import { REACHABILITY_STRATEGIES } from './aim/reachability.js';
 import { RELAYED_MOVE_STRATEGIES } from './aim/relayed-moves.js';
 import { ROUTED_STRATEGIES } from './aim/routed.js';
 import { SCARCE_ROOM_STRATEGIES } from './aim/scarce-room.js';
-import { SHORT_SILENCE_STRATEGIES } from './aim/short-silence.js';
-import { SLOW_ARBITER_STRATEGIES } from './aim/slow-arbiter.js';
 import { SERVICE_PORT_STRATEGIES } from './aim/service-ports.js';
 import { SERVICE_STRATEGIES } from './aim/services.js';
+import { SHORT_SILENCE_STRATEGIES } from './aim/short-silence.js';
+import { SLOW_ARBITER_STRATEGIES } from './aim/slow-arbiter.js';
 import { SOLE_VOTER_STRATEGIES } from './aim/sole-voter.js';
 import { STORAGE_STRATEGIES } from './aim/storage.js';
 import { pick } from './sampling.js';

@@ -1,9 +1,10 @@
 /** Generates a cluster and its wiring for the explorer, which is everything that a seed decides except the injections. */
+
 import { stringify } from 'yaml';
+import { scenarioSchema, type Scenario } from '../../../drivers/scenario/scenario.js';
 import { Random } from '../../../drivers/simulator/random.js';
 import type { Cluster } from '../../config/cluster.js';
 import { parseCluster } from '../../config/parse.js';
-import { scenarioSchema, type Scenario } from '../../../drivers/scenario/scenario.js';
 import { generateConfig } from './cluster-file.js';
 import { addHostRoutes } from './host-routes.js';
 import { chance, pick, pickWeighted } from './sampling.js';

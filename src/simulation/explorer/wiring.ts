@@ -2,6 +2,7 @@
  * Generates the wiring of a cluster: the switch that each node's NICs are connected to, and the network that they
  * belong to.
  */
+
 import type { Random } from '../../../drivers/simulator/random.js';
 import { chance, pick, pickWeighted } from './sampling.js';
 

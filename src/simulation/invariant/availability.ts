@@ -1,12 +1,12 @@
+import type { NicRef } from '../../../drivers/scenario/fault-argument.js';
+import { isProviderFault, type Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../../core/base/time.js';
+import { pingTargetsOf } from '../../core/configured/routed.js';
 import type { ClusterState, OperatorOverrides } from '../../core/membership/replication/cluster-state.js';
 import { totalMoveDelayFromProgramsMs, maxMoveDelayFromProgramsMs } from '../../core/placement/programs.js';
-import { isProviderFault, type Fault } from '../../../drivers/scenario/fault.js';
-import type { NicRef } from '../../../drivers/scenario/fault-argument.js';
 import { floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
-import { pingTargetsOf } from '../../core/configured/routed.js';
 import { FailoverCounts, isFailover } from './back-off.js';
 import { maxCheckDetectionMs } from './bounds.js';
 import { actualServiceState } from './checked-service.js';

@@ -1,4 +1,5 @@
 /** Restates the documented rules of flap damping, so that the invariants do not have to trust src/core/placement/policies/damping.ts. */
+
 import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../../core/base/time.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';

@@ -1,4 +1,5 @@
 /** Computes upper time limits from the configured timing and from measurements of real kernels. */
+
 import type { LossFault } from '../../../drivers/scenario/fault.js';
 import type { HealthCheck, Net, Timing } from '../../config/cluster.js';
 import type { Ms } from '../../core/base/time.js';

@@ -1,6 +1,7 @@
 /** Remembers the faults that destroy frames, and tells which NICs each of them affects. */
-import { splitTrunkNameIntoSwitches } from '../../../drivers/scenario/scenario-layout.js';
+
 import { cableFaultDurationMs, type Fault } from '../../../drivers/scenario/fault.js';
+import { splitTrunkNameIntoSwitches } from '../../../drivers/scenario/scenario-layout.js';
 import type { Network } from '../../../drivers/simulator/network/network.js';
 import type { Ms } from '../../core/base/time.js';
 

@@ -1,5 +1,5 @@
-import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { checkedLinkState, combineServiceStates, type ServiceState } from '../../../drivers/simulator/host/services.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Package } from '../../config/cluster.js';
 
 /**

@@ -2,9 +2,9 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Action } from '../../core/action.js';
 import type { Ms } from '../../core/base/time.js';
 import { isNicTrafficInput, type Input } from '../../core/input.js';
+import { invalidateHeader } from '../../core/membership/peers/fitness-state.js';
 import { Node, type NodeState } from '../../core/node.js';
 import type { ClusterFacts, Invariant } from './invariant.js';
-import { invalidateHeader } from '../../core/membership/peers/fitness-state.js';
 
 /**
  * Rule S23: skipping an evaluation changes no action. The stages skip one while a hand-kept list of its inputs is

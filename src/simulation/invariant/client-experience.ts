@@ -2,12 +2,13 @@
  * Records the periods in which each package was certainly served. It reads the simulation and sends no packet, so
  * it changes no run. A client that the scenario already has is consulted too.
  */
+
 import type { Fault } from '../../../drivers/scenario/fault.js';
-import type { Host } from '../../../drivers/simulator/host/host.js';
-import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { Macvlan } from '../../../drivers/simulator/kernel/macvlan.js';
 import type { TriedPort } from '../../../drivers/simulator/clients/port-client.js';
 import { clientAddressesOf, clientPortsOf, serviceOnPort } from '../../../drivers/simulator/clients/service-ports.js';
+import type { Host } from '../../../drivers/simulator/host/host.js';
+import { Macvlan } from '../../../drivers/simulator/kernel/macvlan.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Package } from '../../config/cluster.js';
 import { memoizeByObject } from '../../core/base/computed-once.js';
 import type { Ms } from '../../core/base/time.js';

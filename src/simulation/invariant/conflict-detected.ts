@@ -1,6 +1,6 @@
+import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Ms } from '../../core/base/time.js';
-import type { Fault } from '../../../drivers/scenario/fault.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';

@@ -1,10 +1,11 @@
 /** Checks that the surviving nodes reach a steady state after the last fault (rules L1, L3, L11). */
-import { ipFamily } from '../../core/wire/ip.js';
+
 import type { ScenarioTestEnvironment } from '../../../drivers/lab.js';
-import type { NodeStatus } from '../../core/status.js';
 import { floatingAddresses } from '../../../drivers/scenario/floating.js';
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { NodeStatus } from '../../core/status.js';
+import { ipFamily } from '../../core/wire/ip.js';
 import { findMisdirectedAddresses } from './provider-assignment.js';
 
 export interface ConvergenceProblem {

@@ -8,8 +8,8 @@ import {
   type StateVersion,
 } from '../../core/membership/replication/cluster-state.js';
 import type { Node } from '../../core/node.js';
-import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 import { FencedNodeTracker } from './fenced-nodes.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 
 /**
  * Rule S4: each epoch of a package (one numbered assignment to a node) has at most one owner and is never reused, so no

@@ -3,12 +3,13 @@
  * other node receives its messages. It may restart its packages for as long as a lease from before the fencing can
  * last, because a lease stays valid until it expires and lets a node restore its addresses (rules N6, N8).
  */
+
 import type { Action } from '../../core/action.js';
 import type { Ms } from '../../core/base/time.js';
 import type { Input } from '../../core/input.js';
 import { PROVIDER_RUN_PREFIX } from '../../core/io/provider-command.js';
-import type { ClusterFacts } from './invariant.js';
 import { DRAIN_HOOK_PREFIX } from '../../core/io/relay.js';
+import type { ClusterFacts } from './invariant.js';
 
 /** Matches the heuristics agents, whose success only means that other hosts respond and which fence no node. */
 const HEURISTICS_AGENT = /\/fence_heuristics_\w+$/;

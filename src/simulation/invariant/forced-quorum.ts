@@ -3,10 +3,10 @@ import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../../core/base/time.js';
 import type { Input } from '../../core/input.js';
 import type { ClusterFacts, Invariant, InvariantName, NodeEvent } from './invariant.js';
+import { NodeContacts } from './node-contacts.js';
 import { ARBITER } from './voter-conditions.js';
 import type { ForcedQuorum, VoterHistory } from './voter-history.js';
 import { canElect } from './voter-sets.js';
-import { NodeContacts } from './node-contacts.js';
 
 const SAMPLE_EVERY_MS: Ms = 100;
 /** The time, in units of `nodeTimeout`, in which two quorums become one after their links have settled. */

@@ -1,10 +1,10 @@
-import { floatingAddressStrings } from '../../core/takeover/floating/floating-address.js';
-import { BATON_ADDRESS_PROTOCOL } from '../../core/takeover/nic-config/identity.js';
-import { requiredMacvlans } from '../../core/takeover/floating/floating-interfaces.js';
-import type { Action, KernelNetworkChange } from '../../core/action.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import type { Action, KernelNetworkChange } from '../../core/action.js';
 import type { Address, Input } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
+import { floatingAddressStrings } from '../../core/takeover/floating/floating-address.js';
+import { requiredMacvlans } from '../../core/takeover/floating/floating-interfaces.js';
+import { BATON_ADDRESS_PROTOCOL } from '../../core/takeover/nic-config/identity.js';
 import { maxKernelChangeMs } from './bounds.js';
 import type { ClusterFacts, Invariant, InvariantName } from './invariant.js';
 import { ConditionTimeLimitTracker } from './overdue.js';

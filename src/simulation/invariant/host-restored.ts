@@ -1,12 +1,13 @@
 /** Checks at the end of a run that the faults and their repairs have left no trace in a host's network configuration. */
+
 import { formatRoute, isConfiguredRoute, isRouteTo } from '../../../drivers/route-text.js';
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { Host } from '../../../drivers/simulator/host/host.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { NodeNet } from '../../config/cluster.js';
 import type { KernelNetworkChange } from '../../core/action.js';
-import { HOST_ROUTE_PROTOCOL } from '../../core/configured/routed.js';
 import type { Ms } from '../../core/base/time.js';
+import { HOST_ROUTE_PROTOCOL } from '../../core/configured/routed.js';
 import { PACKAGE_ROUTE_PROTOCOL, type Input, type Route } from '../../core/input.js';
 import { PROTOCOL_RA } from '../../core/io/advertised-gateway.js';
 import type { Node } from '../../core/node.js';

@@ -6,17 +6,18 @@
  *                               ├──▶ facts, events ──▶ invariants ──violated──▶ scenario run, explorer, replay
  *   flight recordings ──replay──┘
  */
+
 import type { MacLocationInterval } from '../../../drivers/lab.js';
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { ProviderRequest } from '../../../drivers/simulator/provider/provider.js';
 import type { TrafficEvent } from '../../../drivers/simulator/wire.js';
-import type { Action, KernelNetworkChange } from '../../core/action.js';
 import type { Cluster } from '../../config/cluster.js';
+import type { Action, KernelNetworkChange } from '../../core/action.js';
 import type { Ms } from '../../core/base/time.js';
 import type { Address, Input, Route } from '../../core/input.js';
-import type { Node } from '../../core/node.js';
 import type { GateRelay } from '../../core/io/relay.js';
+import type { Node } from '../../core/node.js';
 import type { JournalEntry } from '../../core/status.js';
 
 /** The rule number of an invariant, such as `S1`. */

@@ -1,4 +1,5 @@
 /** Compares the place that baton names for a fault with the real wiring, which must be a tree of switches. */
+
 import { splitTrunkNameIntoSwitches } from '../../../drivers/scenario/scenario-layout.js';
 import type { Fault, Scenario } from '../../../drivers/scenario/scenario.js';
 import type { FaultPlace, LinkFaultStatus } from '../../core/reporting/link-status.js';

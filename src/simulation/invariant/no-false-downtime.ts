@@ -1,10 +1,10 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Package } from '../../config/cluster.js';
 import type { Action } from '../../core/action.js';
-import { serviceStates } from '../../render/alarm/service-state.js';
 import type { Ms } from '../../core/base/time.js';
 import type { Input } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
+import { serviceStates } from '../../render/alarm/service-state.js';
 import { collectPackageHistories, packageAvailabilityIntervals } from '../../uptime/intervals.js';
 import { mergeViews } from '../../uptime/merge.js';
 import type { DaemonRun } from '../../uptime/timeline.js';

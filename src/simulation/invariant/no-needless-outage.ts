@@ -3,18 +3,18 @@ import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { Action } from '../../core/action.js';
 import type { Ms } from '../../core/base/time.js';
+import { hasVotingArbiter } from '../../core/configured/arbiter-location.js';
 import type { Input } from '../../core/input.js';
 import { ARBITER_VOTER_NAME } from '../../core/membership/replication/cluster-state.js';
+import { requireClusterNode } from '../../core/node.js';
 import { findFloatingAddress } from '../../core/takeover/floating/floating-address.js';
 import { macvlanName } from '../../core/wire/macvlan.js';
-import { requireClusterNode } from '../../core/node.js';
 import { maxKernelChangeMs } from './bounds.js';
 import { addressesOf, type ClientExperience } from './client-experience.js';
 import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 import { NodeOrders } from './node-orders.js';
 import { ConditionTimeLimitTracker } from './overdue.js';
 import { RoleDelays } from './role-delays.js';
-import { hasVotingArbiter } from '../../core/configured/arbiter-location.js';
 
 /** The time, in multiples of `nodeTimeout`, in which a cluster adapts to a fault, a repair or a move. */
 const SETTLE_TIMEOUTS = 4;

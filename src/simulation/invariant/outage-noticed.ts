@@ -1,12 +1,12 @@
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Package } from '../../config/cluster.js';
-import { needsNoReply } from '../../core/reachability/port-state.js';
-import { serviceStates } from '../../render/alarm/service-state.js';
 import type { Ms } from '../../core/base/time.js';
-import type { Node } from '../../core/node.js';
 import { pingTargetsOf } from '../../core/configured/routed.js';
+import type { Node } from '../../core/node.js';
+import { needsNoReply } from '../../core/reachability/port-state.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
+import { serviceStates } from '../../render/alarm/service-state.js';
 import { maxPromptCheckDetectionMs } from './bounds.js';
 import { actualServiceState } from './checked-service.js';
 import { addressesOf, type ClientExperience } from './client-experience.js';

@@ -1,7 +1,7 @@
 import type { SimulatedKeeper } from '../../../drivers/simulator/host/keeper.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Action, RunProgramAction } from '../../core/action.js';
 import type { Package } from '../../config/cluster.js';
+import type { Action, RunProgramAction } from '../../core/action.js';
 import type { Ms } from '../../core/base/time.js';
 import type { Input, ProgramRun } from '../../core/input.js';
 import { isProgram, packagesWithPrograms, maxMoveDelayFromProgramsMs } from '../../core/placement/programs.js';

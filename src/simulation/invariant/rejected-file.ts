@@ -1,10 +1,10 @@
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { arbiterHosts } from '../../core/configured/arbiter-location.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { Action } from '../../core/action.js';
-import type { ConfigTextId } from '../../core/configured/revision.js';
+import { arbiterHosts } from '../../core/configured/arbiter-location.js';
 import { configTextId } from '../../core/configured/revision-record.js';
+import type { ConfigTextId } from '../../core/configured/revision.js';
 import type { Input } from '../../core/input.js';
 import type { ClusterFacts, Invariant } from './invariant.js';
 

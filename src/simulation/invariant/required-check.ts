@@ -1,9 +1,9 @@
+import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Package } from '../../config/cluster.js';
 import type { Ms } from '../../core/base/time.js';
 import { totalMoveDelayFromProgramsMs } from '../../core/placement/programs.js';
 import { floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
-import type { Fault } from '../../../drivers/scenario/fault.js';
 import { maxCheckDetectionMs } from './bounds.js';
 import { actualServiceState } from './checked-service.js';
 import type { ClusterFacts, Invariant } from './invariant.js';

@@ -1,4 +1,5 @@
 /** Restates when rules H1 and H2 may keep the coordinator's role from the active node, in terms of injected faults. */
+
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { Ms } from '../../core/base/time.js';
 import type { ClusterFacts, NodeEvent } from './invariant.js';

@@ -1,6 +1,7 @@
 /** Exposes the simulation to the invariants as facts, and notifies them of its changes. */
-import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+
 import type { Host } from '../../../drivers/simulator/host/host.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../../core/base/time.js';
 import { allInvariants, type InvariantOptions } from './all.js';

@@ -1,12 +1,12 @@
-import type { Action } from '../../core/action.js';
 import type { Cluster } from '../../config/cluster.js';
-import type { Input } from '../../core/input.js';
-import { floatingAddressesOfPackage, findFloatingAddress } from '../../core/takeover/floating/floating-address.js';
+import type { Action } from '../../core/action.js';
 import type { LocalPackageState } from '../../core/environment.js';
-import type { Node } from '../../core/node.js';
-import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
-import { FencedNodeTracker, fenceTarget } from './fenced-nodes.js';
+import type { Input } from '../../core/input.js';
 import { isRelayed } from '../../core/membership/moves/move.js';
+import type { Node } from '../../core/node.js';
+import { floatingAddressesOfPackage, findFloatingAddress } from '../../core/takeover/floating/floating-address.js';
+import { FencedNodeTracker, fenceTarget } from './fenced-nodes.js';
+import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 
 type JobState = LocalPackageState['state'];
 

@@ -1,7 +1,7 @@
 import type { Action } from '../../core/action.js';
+import type { Revision } from '../../core/configured/revision.js';
 import type { Input } from '../../core/input.js';
 import { ARBITER_VOTER_NAME, type ClusterState } from '../../core/membership/replication/cluster-state.js';
-import type { Revision } from '../../core/configured/revision.js';
 import type { ClusterFacts, Invariant } from './invariant.js';
 
 /**

@@ -1,9 +1,9 @@
-import { Port } from '../../../drivers/simulator/network/bridge.js';
-import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Nic } from '../../../drivers/simulator/kernel/nic.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { Port } from '../../../drivers/simulator/network/bridge.js';
 import type { NodeNet } from '../../config/cluster.js';
-import { configuredNicNames } from '../../core/health/interfaces/nic-index.js';
 import type { Ms } from '../../core/base/time.js';
+import { configuredNicNames } from '../../core/health/interfaces/nic-index.js';
 import { maxNicFailoverMs } from './bounds.js';
 import type { ClusterFacts, Invariant } from './invariant.js';
 import { ConditionTimeLimitTracker } from './overdue.js';

@@ -1,9 +1,10 @@
 /** Tracks, from the injected faults, which voters certainly answer a coordinator, which may, and which cannot. */
+
 import { cableFaultDurationMs, isProviderFault, type Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Ms } from '../../core/base/time.js';
-import type { ClusterFacts } from './invariant.js';
 import { hasVotingArbiter } from '../../core/configured/arbiter-location.js';
+import type { ClusterFacts } from './invariant.js';
 
 /** The name of the arbiter among the voters, as in the scenario language. */
 export const ARBITER = 'arbiter';

@@ -5,6 +5,7 @@
  * recover if they are a majority of every such set. Once the faults have stayed the same for long enough, only the sets
  * that rule V1 calls for remain.
  */
+
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Action } from '../../core/action.js';

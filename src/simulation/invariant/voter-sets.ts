@@ -1,7 +1,8 @@
 /** Computes with sets of voters as the manual describes them, independently of the daemon's code. */
+
 import type { Cluster } from '../../config/cluster.js';
-import { ARBITER } from './voter-conditions.js';
 import { hasVotingArbiter } from '../../core/configured/arbiter-location.js';
+import { ARBITER } from './voter-conditions.js';
 
 export interface VoterSet {
   /** The names, in the order of the configuration. */

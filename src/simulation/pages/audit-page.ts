@@ -2,27 +2,28 @@
  * Renders the HTML report of an audit: the cluster with its single points of failure, their fixes, and every simulated
  * fault.
  */
+
 import { parseFault } from '../../../drivers/scenario/fault.js';
-import type { AuditResult } from '../what-if/audit.js';
-import { revealsSinglePointOfFailure } from '../what-if/finding.js';
-import { physicalNicName } from '../what-if/components.js';
-import { servicesLostIn, type FailureEffect, type AuditCaseResult } from '../what-if/audit-case.js';
-import type { ScenarioLayout } from '../../render/charts/site-layout.js';
-import { markup, type MarkupContent, type Markup } from '../../render/html/markup.js';
-import { renderPage, renderSection, renderTable, type SummaryFact } from '../../render/html/page.js';
-import { colorNameForNode } from '../../render/html/palette.js';
 import {
   diagramElementKey,
   type TopologyDiagramElement,
   type DiagramElementMark,
 } from '../../render/charts/diagram-element.js';
-import { diagramElementsAffectedBy } from './part.js';
 import { formatDurationLabel } from '../../render/charts/format-time.js';
+import type { ScenarioLayout } from '../../render/charts/site-layout.js';
 import { renderTopology } from '../../render/charts/topology.js';
-import { outageLabel } from './downtime-labels.js';
+import { markup, type MarkupContent, type Markup } from '../../render/html/markup.js';
+import { renderPage, renderSection, renderTable, type SummaryFact } from '../../render/html/page.js';
+import { colorNameForNode } from '../../render/html/palette.js';
 import { summarizeVerdict, type VerdictSummary } from '../what-if/acceptance/summary.js';
 import type { AuditVerdict } from '../what-if/acceptance/verdict.js';
 import { describeUnjudged } from '../what-if/acceptance/wording.js';
+import { servicesLostIn, type FailureEffect, type AuditCaseResult } from '../what-if/audit-case.js';
+import type { AuditResult } from '../what-if/audit.js';
+import { physicalNicName } from '../what-if/components.js';
+import { revealsSinglePointOfFailure } from '../what-if/finding.js';
+import { outageLabel } from './downtime-labels.js';
+import { diagramElementsAffectedBy } from './part.js';
 
 /** Returns the audit report as one self-contained HTML page. */
 export function renderAuditReport(audit: AuditResult & { verdict?: AuditVerdict }): string {

@@ -1,11 +1,12 @@
 /** Builds the cluster-wide lanes of the chart: address owners, client outages, the coordinator and the voters. */
+
 import type { Ms } from '../../core/base/time.js';
-import type { ScenarioReport } from '../report.js';
-import type { DaemonDowntimePeriod, NodeLogEntry } from '../../render/charts/node-history.js';
-import { LaneSegmentBuilder, type TimelineLane, type LaneSegment } from '../../render/charts/lane.js';
-import type { PaletteColorName } from '../../render/html/palette.js';
 import { formatDurationLabel } from '../../render/charts/format-time.js';
+import { LaneSegmentBuilder, type TimelineLane, type LaneSegment } from '../../render/charts/lane.js';
+import type { DaemonDowntimePeriod, NodeLogEntry } from '../../render/charts/node-history.js';
+import type { PaletteColorName } from '../../render/html/palette.js';
 import { describeDowntimePeriod } from '../downtime/wording.js';
+import type { ScenarioReport } from '../report.js';
 
 /** With more virtual IPs than this, the chart shows only one address for each package. */
 const ADDRESSES_MAX = 10;

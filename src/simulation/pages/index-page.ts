@@ -1,8 +1,9 @@
 /** Renders the index page for many scenario runs, with one row per run that links to its report. */
-import type { ScenarioReport } from '../report.js';
+
 import { markup, type Markup } from '../../render/html/markup.js';
 import { renderPage, renderSection, renderTable } from '../../render/html/page.js';
 import type { PaletteColorName } from '../../render/html/palette.js';
+import type { ScenarioReport } from '../report.js';
 import { longestPingGapLabel, worstDowntimeLabel } from './downtime-labels.js';
 
 export interface IndexedScenarioRun {

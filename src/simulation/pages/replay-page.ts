@@ -2,28 +2,29 @@
  * Renders the HTML report of merged recordings: the address owners over time, each node's view, and a zoomed view of
  * each change. Recordings have no client outage data.
  */
+
 import type { Ms } from '../../core/base/time.js';
-import type { TimelineLine } from '../report.js';
-import { describeEventLogEntry } from '../expectations.js';
-import { describeClockAlignment } from '../replay/clock.js';
-import { describeReplayLimitations, requestText } from '../replay/wording.js';
-import { findOwnerOverlaps } from '../replay/recorded-owners.js';
-import type { ReplayReport } from '../replay/replay.js';
-import type { DaemonDowntimePeriod } from '../../render/charts/node-history.js';
 import { renderChart } from '../../render/charts/chart.js';
-import { renderZoomView, ZOOM_VIEWS_MAX, significantEventTimes } from './zoom.js';
-import { buildLanes, type ChartLanes } from './scenario-lanes.js';
-import { markup, type Markup } from '../../render/html/markup.js';
-import { renderPage, renderSection, renderTable, type SummaryFact } from '../../render/html/page.js';
+import type { ChartedScenarioStep } from '../../render/charts/chart.js';
 import {
   diagramElementKey,
   type TopologyDiagramElement,
   type DiagramElementMark,
 } from '../../render/charts/diagram-element.js';
-import type { ChartedScenarioStep } from '../../render/charts/chart.js';
 import { formatDurationLabel, formatScenarioTime } from '../../render/charts/format-time.js';
-import { renderTimeline } from './timeline.js';
+import type { DaemonDowntimePeriod } from '../../render/charts/node-history.js';
 import { renderTopology } from '../../render/charts/topology.js';
+import { markup, type Markup } from '../../render/html/markup.js';
+import { renderPage, renderSection, renderTable, type SummaryFact } from '../../render/html/page.js';
+import { describeEventLogEntry } from '../expectations.js';
+import { describeClockAlignment } from '../replay/clock.js';
+import { findOwnerOverlaps } from '../replay/recorded-owners.js';
+import type { ReplayReport } from '../replay/replay.js';
+import { describeReplayLimitations, requestText } from '../replay/wording.js';
+import type { TimelineLine } from '../report.js';
+import { buildLanes, type ChartLanes } from './scenario-lanes.js';
+import { renderTimeline } from './timeline.js';
+import { renderZoomView, ZOOM_VIEWS_MAX, significantEventTimes } from './zoom.js';
 
 /** Returns the replay report as one self-contained HTML page. */
 export function renderReplayReport(report: ReplayReport): string {

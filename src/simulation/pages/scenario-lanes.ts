@@ -1,14 +1,15 @@
 /** Converts a scenario report to chart lanes: first the cluster, then each node. */
+
+import { faultsOf } from '../../../drivers/scenario/scenario-faults.js';
 import type { Ms } from '../../core/base/time.js';
-import type { ScenarioReport } from '../report.js';
-import type { DaemonDowntimePeriod, NodeLogEntry } from '../../render/charts/node-history.js';
-import { findDaemonDowntimePeriods } from './absence.js';
-import { coordinatorLane, downtimeLanes, ownerLanes, outageLanes, votersLane } from './cluster-lanes.js';
 import type { LaneGroup } from '../../render/charts/lane.js';
+import type { DaemonDowntimePeriod, NodeLogEntry } from '../../render/charts/node-history.js';
 import { buildNodeLaneGroup } from '../../render/charts/node-lanes.js';
 import { colorNameForNode, type PaletteColorName } from '../../render/html/palette.js';
+import type { ScenarioReport } from '../report.js';
+import { findDaemonDowntimePeriods } from './absence.js';
+import { coordinatorLane, downtimeLanes, ownerLanes, outageLanes, votersLane } from './cluster-lanes.js';
 import { buildFaultPeriods, type FaultPeriod } from './part.js';
-import { faultsOf } from '../../../drivers/scenario/scenario-faults.js';
 
 /** The data that is charted, from either a scenario run or a replay. */
 export type ChartInput = Pick<ScenarioReport, 'setting' | 'timeline' | 'holds' | 'outages' | 'twoHolders' | 'endedAt'> &

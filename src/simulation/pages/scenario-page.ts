@@ -2,20 +2,21 @@
  * Renders the HTML report of a scenario run: the topology with its faults, the address owners over time, each step with
  * its downtime, and the timeline.
  */
+
 import type { Ms } from '../../core/base/time.js';
-import { WHAT_IF_SCENARIO_NAME, type ScenarioReport } from '../report.js';
-import { conditionLists } from '../run-conditions.js';
 import { renderChart } from '../../render/charts/chart.js';
-import { renderZoomView, ZOOM_VIEWS_MAX, significantEventTimes } from './zoom.js';
-import { buildScenarioLanes, type ScenarioLanes } from './scenario-lanes.js';
+import { formatDurationLabel, formatScenarioTime } from '../../render/charts/format-time.js';
+import { renderTopology } from '../../render/charts/topology.js';
 import { markup, type MarkupContent, type Markup } from '../../render/html/markup.js';
 import { renderPage, renderSection, renderTable, type SummaryFact } from '../../render/html/page.js';
 import type { PaletteColorName } from '../../render/html/palette.js';
-import { buildFaultMarks } from './part.js';
-import { formatDurationLabel, formatScenarioTime } from '../../render/charts/format-time.js';
-import { renderTimeline } from './timeline.js';
-import { renderTopology } from '../../render/charts/topology.js';
+import { WHAT_IF_SCENARIO_NAME, type ScenarioReport } from '../report.js';
+import { conditionLists } from '../run-conditions.js';
 import { longestPingGapLabel, outageLabel, worstDowntimeLabel } from './downtime-labels.js';
+import { buildFaultMarks } from './part.js';
+import { buildScenarioLanes, type ScenarioLanes } from './scenario-lanes.js';
+import { renderTimeline } from './timeline.js';
+import { renderZoomView, ZOOM_VIEWS_MAX, significantEventTimes } from './zoom.js';
 
 type Act = ScenarioReport['acts'][number];
 

@@ -1,7 +1,8 @@
 /** Renders the timeline as a list. A line from the event log can be expanded to show its evidence. */
+
 import { eventSentence } from '../../render/events/sentence.js';
-import type { TimelineLine } from '../report.js';
 import { markup, type Markup } from '../../render/html/markup.js';
+import type { TimelineLine } from '../report.js';
 
 const LINE_LABELS: Record<TimelineLine['what'], string> = {
   say: 'note',

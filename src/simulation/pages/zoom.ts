@@ -2,14 +2,15 @@
  * Renders a zoomed view of the lanes around one moment, at millisecond scale. It is collapsed until the reader opens
  * it.
  */
-import { isEventUsedFor } from '../../core/event-catalog.js';
+
 import type { Ms } from '../../core/base/time.js';
+import { isEventUsedFor } from '../../core/event-catalog.js';
 import { renderChart } from '../../render/charts/chart.js';
-import type { ChartLanes } from './scenario-lanes.js';
-import type { TimelineLane } from '../../render/charts/lane.js';
-import { markup, type Markup } from '../../render/html/markup.js';
 import type { ChartedScenarioStep } from '../../render/charts/chart.js';
 import { formatDurationLabel } from '../../render/charts/format-time.js';
+import type { TimelineLane } from '../../render/charts/lane.js';
+import { markup, type Markup } from '../../render/html/markup.js';
+import type { ChartLanes } from './scenario-lanes.js';
 
 /** The maximum number of zoomed views. More would make the page slow to open. */
 export const ZOOM_VIEWS_MAX = 24;

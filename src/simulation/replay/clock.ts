@@ -6,8 +6,9 @@
  *   each two-second window, the fastest heartbeat each way gives the offset, with an error of at most half their round
  *   trip. The offset is interpolated linearly between windows, which tracks clock drift.
  */
-import type { RecordedInput } from '../../core/io/recording.js';
+
 import type { Ms } from '../../core/base/time.js';
+import type { RecordedInput } from '../../core/io/recording.js';
 import { RecordingPlayer } from './player.js';
 import { readRecordedInputs, RecordingError, type RecordingFile } from './recording-file.js';
 

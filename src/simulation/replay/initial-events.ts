@@ -1,4 +1,5 @@
 /** Expresses the initial state of a recording that begins mid-run as event log entries. */
+
 import type { JournalEntry, NodeStatus } from '../../core/status.js';
 
 export const INITIAL_STATE_CAUSE = 'stands';

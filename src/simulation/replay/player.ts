@@ -3,18 +3,19 @@
  * cryptographic functions. Releases reword their messages and add evidence, so simulated and recorded events are
  * compared only by the decisions and the data that both sides have.
  */
+
 import type { Action } from '../../core/action.js';
-import type { RecordedInput } from '../../core/io/recording.js';
 import type { Ms } from '../../core/base/time.js';
+import type { RecordedInput } from '../../core/io/recording.js';
 import { Node } from '../../core/node.js';
 import type { JournalEntry } from '../../core/status.js';
 import type { Cipher, HmacFunction } from '../../core/wire/crypto.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_POLL, readEtherType } from '../../core/wire/ethernet.js';
 import { hexAt, numberAt } from '../../core/wire/octet.js';
 import { readClaimedSenderNic } from '../../core/wire/poll.js';
+import { ENGLISH } from '../../render/wording/english.js';
 import { migrateRecordedInput, migrateRecordedState } from './migrations/migrate.js';
 import { RecordingError, type RecordingFile } from './recording-file.js';
-import { ENGLISH } from '../../render/wording/english.js';
 
 /** The number of bytes by which an encrypted message exceeds its plaintext. */
 const SEAL_BYTES = 16;

@@ -2,6 +2,7 @@
  * Reconstructs a host from its recordings: the kernel state from what the daemon observed, and the gate (the nftables
  * rules that enforce the lease) from what the daemon wrote.
  */
+
 import type { Action, KernelNetworkChange } from '../../core/action.js';
 import type { Ms } from '../../core/base/time.js';
 import type { Input, NicObservation, Route } from '../../core/input.js';

@@ -1,11 +1,12 @@
 /** Builds the layout of a recorded cluster from its configuration file, including the switches if the file names them. */
+
+import type { Cluster } from '../../config/cluster.js';
+import { configuredArbiter } from '../../config/model/arbiter.js';
 import { prefixContains, parseAddress } from '../../config/values/address.js';
 import { formatTieBreakerAddress } from '../../config/values/tie-breaker-address.js';
-import { configuredArbiter } from '../../config/model/arbiter.js';
-import type { Cluster } from '../../config/cluster.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
-import { inferWiring, pingTargetAddresses, type NetworkSegment } from '../what-if/wiring.js';
 import type { ScenarioLayout, ScenarioLayoutNic } from '../../render/charts/site-layout.js';
+import { inferWiring, pingTargetAddresses, type NetworkSegment } from '../what-if/wiring.js';
 
 export function layoutFromConfig(cluster: Cluster): ScenarioLayout {
   const { segments } = inferWiring(cluster);

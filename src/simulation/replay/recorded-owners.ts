@@ -2,6 +2,7 @@
  * Tracks the owners of virtual IPs over time. A node owns an address while its kernel has the address and its
  * nftables rules let the traffic through.
  */
+
 import type { OwnershipInterval, SplitBrainInterval } from '../../../drivers/lab.js';
 import type { Ms } from '../../core/base/time.js';
 

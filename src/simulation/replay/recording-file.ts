@@ -1,13 +1,14 @@
 /** Reads a flight recording from its file, line by line. */
+
 import { createReadStream, statSync } from 'node:fs';
 import { LineSplitter } from '../../client/lines.js';
+import { assertRegularFile, MIB, RECORDING_MAX_BYTES } from '../../config/reading/bounded-file.js';
 import {
   parseRecordingLine,
   RECORDING_FORMAT,
   type RecordedInput,
   type RecordingStart,
 } from '../../core/io/recording.js';
-import { assertRegularFile, MIB, RECORDING_MAX_BYTES } from '../../config/reading/bounded-file.js';
 
 /** The longest line is the header, which contains the configuration and the state of the node. */
 const LINE_LENGTH_MAX = 16 * MIB;

@@ -10,18 +10,19 @@
  *   files ─▶ recordings ─▶ common clock ─▶ merged inputs ─▶ recorded events ─▶ timeline
  *                                                 └─▶ players, while they agree ─▶ recorded facts ─▶ invariants
  */
+
 import type { OwnershipInterval } from '../../../drivers/lab.js';
-import type { RecordedInput } from '../../core/io/recording.js';
 import type { Ms } from '../../core/base/time.js';
-import type { JournalEntry } from '../../core/status.js';
+import type { RecordedInput } from '../../core/io/recording.js';
 import type { OperatorRequest } from '../../core/request.js';
+import type { JournalEntry } from '../../core/status.js';
 import type { ScenarioLayout } from '../../render/charts/site-layout.js';
 import type { InvariantName } from '../invariant/invariant.js';
 import { alignRecordingClocks, INPUTS_PER_PROGRESS_REPORT, type CrossNodeClockAlignment } from './clock.js';
+import { statusToInitialEvents } from './initial-events.js';
 import { RecordingPlayer, type ReplayDifference } from './player.js';
 import { RecordedClusterFacts } from './recorded-facts.js';
 import { layoutFromConfig } from './recorded-layout.js';
-import { statusToInitialEvents } from './initial-events.js';
 import { openRecording, readRecordedInputs, RecordingError, type RecordingFile } from './recording-file.js';
 
 export { RecordingError } from './recording-file.js';

@@ -2,8 +2,9 @@
  * Explains, for the terminal and the HTML report, which part of a replay was simulated and which part was not. It also
  * formats a recorded operator request as the command that sends it.
  */
-import type { Ms } from '../../core/base/time.js';
+
 import { packageVersion } from '../../config/version.js';
+import type { Ms } from '../../core/base/time.js';
 import type { OperatorRequest } from '../../core/request.js';
 import type { ReplayReport } from './replay.js';
 

@@ -1,10 +1,11 @@
 /** Simulates the failure of one or two components. The result is one row of the audit. */
+
 import type { Ms } from '../../core/base/time.js';
-import { computeOutcome, type SimulationOutcome } from './outcome.js';
+import { failuresBesidesSplitBrain } from '../report.js';
 import type { FailableComponent } from './components.js';
+import { computeOutcome, type SimulationOutcome } from './outcome.js';
 import { simulateFaults } from './simulation-run.js';
 import type { WhatIfSituation } from './situation.js';
-import { failuresBesidesSplitBrain } from '../report.js';
 
 export interface AuditCase {
   parts: AuditCaseResult['parts'];

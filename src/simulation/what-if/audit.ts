@@ -2,18 +2,19 @@
  * Implements `baton audit`, which simulates every single fault, and with `double` every pair. It reports what breaks
  * and how to fix it.
  */
-import type { ScenarioLayout } from '../../render/charts/site-layout.js';
+
 import { describeScenarioLayout } from '../../../drivers/scenario/scenario-layout.js';
-import { collectAuditWarnings } from './warnings.js';
+import { packageVersion } from '../../config/version.js';
+import type { ScenarioLayout } from '../../render/charts/site-layout.js';
+import { servicesLostIn, type AuditCaseResult, type AuditCase } from './audit-case.js';
+import { listComponents, listServiceComponents, type FailableComponent } from './components.js';
 import { SimulationError } from './fault-error.js';
 import { findSinglePointsOfFailure, revealsSinglePointOfFailure, type AuditFinding } from './finding.js';
 import { runAuditCases } from './jobs.js';
 import { buildSimulationModel } from './model.js';
-import { listComponents, listServiceComponents, type FailableComponent } from './components.js';
 import { buildWhatIfScenario } from './simulation-run.js';
 import type { WhatIfSituation } from './situation.js';
-import { servicesLostIn, type AuditCaseResult, type AuditCase } from './audit-case.js';
-import { packageVersion } from '../../config/version.js';
+import { collectAuditWarnings } from './warnings.js';
 
 export interface AuditResult {
   cluster: string;

@@ -2,6 +2,7 @@
  * Models the bonds that a daemon knows, with the VLANs on them. The model has one bridge for each network of a switch, so the ports
  * of a bond with VLANs end on a further bridge of their switch, which passes each VLAN to the bridge of its network.
  */
+
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import type { NodeStatus } from '../../core/status.js';
 import { portsOfNode, type KnownPort } from '../../render/bond-ports.js';

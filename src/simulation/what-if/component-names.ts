@@ -2,9 +2,10 @@
  * Translates the names of components in a fault to those of a topology. `baton what-if`, `baton audit` and scenarios share these
  * names, so that a fault can be copied from one to another.
  */
-import { parseFault, withArgument, type Scenario } from '../../../drivers/scenario/scenario.js';
+
 import { interfacesOf } from '../../../drivers/scenario/implied-vlans.js';
 import { splitTrunkNameIntoSwitches } from '../../../drivers/scenario/scenario-layout.js';
+import { parseFault, withArgument, type Scenario } from '../../../drivers/scenario/scenario.js';
 import { parseAddress } from '../../config/values/address.js';
 import type { InferredWiring } from './wiring.js';
 

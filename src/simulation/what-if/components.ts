@@ -1,11 +1,12 @@
 /** Lists the components of a cluster that can fail, each with its failure modes. */
+
 import type { Cluster, Package } from '../../config/cluster.js';
-import { arbiterKind } from './user-faults.js';
-import { packagesUsingProvider, runsRoutingDaemon } from './routing.js';
-import type { WhatIfSituation } from './situation.js';
-import { failableSwitches, pingTargetAddresses } from './wiring.js';
 import { testsService } from '../../core/placement/candidates/priorities.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';
+import { packagesUsingProvider, runsRoutingDaemon } from './routing.js';
+import type { WhatIfSituation } from './situation.js';
+import { arbiterKind } from './user-faults.js';
+import { failableSwitches, pingTargetAddresses } from './wiring.js';
 
 export interface FailableComponent {
   /** The kind of component. A `card` is a physical NIC that several VLAN interfaces share. */

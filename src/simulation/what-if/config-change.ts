@@ -1,15 +1,16 @@
 /** Simulates a configuration change to predict which packages move and how long each virtual IP is unreachable. */
-import { arbiterHosts, nodeWithAddress } from '../../core/configured/arbiter-location.js';
+
+import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import { floatingAddressMap } from '../../config/change.js';
 import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
 import type { Ms } from '../../core/base/time.js';
+import { arbiterHosts, nodeWithAddress } from '../../core/configured/arbiter-location.js';
 import { runScenario } from '../scenario-run.js';
-import type { Scenario } from '../../../drivers/scenario/scenario.js';
-import { reproduceClusterState } from './reproduce-state.js';
 import { buildSimulationModel } from './model.js';
+import { reproduceClusterState } from './reproduce-state.js';
+import { inferWiringOfCards } from './shared-cards.js';
 import { buildWhatIfScenario, createSimulator } from './simulation-run.js';
 import type { WhatIfSituation } from './situation.js';
-import { inferWiringOfCards } from './shared-cards.js';
 
 export interface AddressImpact {
   address: string;

@@ -2,10 +2,11 @@
  * Reproduces the earlier failures of a live cluster's packages in the simulation: the nodes that they are banned from
  * after failing there, and the failover count for `stopAfterMoves`.
  */
+
 import type { ScenarioTestEnvironment } from '../../../drivers/lab.js';
+import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { withPackageOverride } from '../../core/placement/candidates/eligibility.js';
-import { parseFault } from '../../../drivers/scenario/scenario.js';
 import type { WhatIfSituation } from './situation.js';
 
 /**

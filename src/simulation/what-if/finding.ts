@@ -1,12 +1,13 @@
 /** Finds the single points of failure that an audit reports, each with a suggested fix. */
+
 import type { Cluster } from '../../config/cluster.js';
-import { storageFenceAgentNames } from '../../core/membership/fencing/exclusive.js';
 import { heartbeatCables } from '../../core/configured/heartbeat-cables.js';
 import { isRoutedNet, pingTargetsOf } from '../../core/configured/routed.js';
-import { packagesUsingProvider, BGP_CHECK_ADVICE } from './routing.js';
-import { physicalNicName, type FailableComponent } from './components.js';
-import type { WhatIfSituation } from './situation.js';
+import { storageFenceAgentNames } from '../../core/membership/fencing/exclusive.js';
 import { isServiceFault, servicesLostIn, type AuditCaseResult } from './audit-case.js';
+import { physicalNicName, type FailableComponent } from './components.js';
+import { packagesUsingProvider, BGP_CHECK_ADVICE } from './routing.js';
+import type { WhatIfSituation } from './situation.js';
 
 export interface AuditFinding {
   /** The kind of component. `quorum` and `heartbeat` concern the cluster as a whole. */

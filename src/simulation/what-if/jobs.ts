@@ -1,9 +1,10 @@
 /** Simulates many audit cases, either one after another in this process or in parallel worker processes. */
+
 import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { serveWorkerTasks, runWorkerPool } from '../worker-pool.js';
-import type { WhatIfSituation } from './situation.js';
 import { runAuditCase, type AuditCaseResult, type AuditCase } from './audit-case.js';
+import type { WhatIfSituation } from './situation.js';
 
 export interface AuditRunOptions {
   jobs: number;

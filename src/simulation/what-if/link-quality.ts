@@ -1,4 +1,5 @@
 /** Decides how long a simulation watches a link that is bad but not dead, and which of its events matter. */
+
 import { cableFaultDurationMs, parseFault, type Fault, type Scenario } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Ms } from '../../core/base/time.js';

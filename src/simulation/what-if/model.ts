@@ -2,26 +2,27 @@
  * Converts the description of a real cluster to a topology for the simulator, and invents the surroundings (such as
  * clients) where they are unknown.
  */
-import { prefixContains, parseAddress, whyNotHostAddress } from '../../config/values/address.js';
+
+import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import type { Cluster, IpPrefix } from '../../config/cluster.js';
+import { ownAddresses } from '../../config/draft.js';
+import { prefixContains, parseAddress, whyNotHostAddress } from '../../config/values/address.js';
+import type { Ms } from '../../core/base/time.js';
 import {
   arbiterHosts,
   hasVotingArbiter,
   nodeWithAddress,
   nodesHostingArbiter,
 } from '../../core/configured/arbiter-location.js';
-import type { Ms } from '../../core/base/time.js';
-import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
-import type { Scenario } from '../../../drivers/scenario/scenario.js';
-import { FaultError } from './fault-error.js';
-import type { WhatIfSituation } from './situation.js';
 import { fenceAgentEffectOnAddresses } from '../../core/membership/fencing/fence-agent.js';
-import { addressesBehindRouter, isRoutedSegment, remoteAddress, withRouter } from './routing.js';
-import { pingTargetAddresses, type NetworkSegment } from './wiring.js';
 import { hasLeaderCheck } from '../../core/placement/candidates/check-results.js';
 import { packagesWithPrograms } from '../../core/placement/programs.js';
-import { ownAddresses } from '../../config/draft.js';
+import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { withBonds, type Cabling } from './bonds.js';
+import { FaultError } from './fault-error.js';
+import { addressesBehindRouter, isRoutedSegment, remoteAddress, withRouter } from './routing.js';
+import type { WhatIfSituation } from './situation.js';
+import { pingTargetAddresses, type NetworkSegment } from './wiring.js';
 
 type Topology = Scenario['topology'];
 type FileOfFence = Record<string, unknown>;

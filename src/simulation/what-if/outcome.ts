@@ -1,9 +1,10 @@
 /** Computes the outcome of a simulation run for each package: its owner, and the outage that clients saw. */
+
 import type { Ms } from '../../core/base/time.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
-import type { ScenarioReport } from '../report.js';
 import { sumUpDowntime, totalLength } from '../downtime/downtime.js';
 import type { Interruption } from '../downtime/interruptions.js';
+import type { ScenarioReport } from '../report.js';
 import { translatedAddresses } from './routing.js';
 import type { WhatIfSituation } from './situation.js';
 

@@ -2,16 +2,17 @@
  * Implements `baton what-if`, which predicts the effect of faults on this cluster from several simulation runs. It does
  * not touch the real cluster.
  */
-import { hasTrait } from '../../core/event-catalog.js';
+
 import type { Ms } from '../../core/base/time.js';
+import { hasTrait } from '../../core/event-catalog.js';
 import type { ScenarioReport, TimelineLine } from '../report.js';
-import { validateUserFault, type TimedFault } from './user-faults.js';
 import { SimulationError } from './fault-error.js';
 import { isQualityAlarm } from './link-quality.js';
 import { buildSimulationModel } from './model.js';
 import { computeOutcome, type Outage, type SimulationOutcome } from './outcome.js';
 import { simulateFaults, type SimulationResult } from './simulation-run.js';
 import type { WhatIfSituation } from './situation.js';
+import { validateUserFault, type TimedFault } from './user-faults.js';
 
 /** The range of an outage's length across all simulation runs. */
 export interface OutageRange {

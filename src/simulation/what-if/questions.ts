@@ -2,6 +2,7 @@
  * Asks the simulator three questions about packages: whether the address leaves a dead service, whether the last server
  * serves, and whether an operator can move it. The answers depend on which simulated kernel answers for the address.
  */
+
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Package } from '../../config/cluster.js';

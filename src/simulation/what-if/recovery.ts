@@ -2,11 +2,12 @@
  * Decides when a simulation can end early, because the cluster has recovered from its faults. A run in which a service
  * is still down never ends early, so a slow recovery is not mistaken for a permanent outage.
  */
+
 import { isReachabilityFault, parseFault, type Fault, type Scenario } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Cluster } from '../../config/cluster.js';
-import { eventTraits } from '../../core/event-catalog.js';
 import type { Ms } from '../../core/base/time.js';
+import { eventTraits } from '../../core/event-catalog.js';
 import { programTimeoutMs } from '../../core/placement/programs.js';
 import { programsOfPackage } from '../../core/takeover/program/stack.js';
 import { measureDowntime } from '../downtime/downtime.js';

@@ -2,18 +2,19 @@
  * Brings a freshly started lab cluster into the state of the analyzed cluster, by running operator commands and
  * injecting faults.
  */
+
 import type { ScenarioTestEnvironment } from '../../../drivers/lab.js';
+import { parseFault, type Fault } from '../../../drivers/scenario/scenario.js';
 import type { Cluster } from '../../config/cluster.js';
 import type { Ms } from '../../core/base/time.js';
-import type { NodeStatus } from '../../core/status.js';
+import { DISK_TEST_INTERVAL_MS } from '../../core/membership/peers/fitness-state.js';
 import { FAILBACK_TIMEOUTS } from '../../core/placement/policies/failback.js';
+import type { NodeStatus } from '../../core/status.js';
 import { describeReason } from '../../render/wording/reasons.js';
 import { maxCheckDetectionMs } from '../invariant/bounds.js';
-import { parseFault, type Fault } from '../../../drivers/scenario/scenario.js';
+import { presentPortFaults } from './bonds.js';
 import { reproducePackageBansInLab, reproduceFailoverCountsInLab } from './failures.js';
 import type { FailingCheck, WhatIfSituation, DeviationsFromHealthyCluster } from './situation.js';
-import { presentPortFaults } from './bonds.js';
-import { DISK_TEST_INTERVAL_MS } from '../../core/membership/peers/fitness-state.js';
 
 const POLL_INTERVAL_MS: Ms = 100;
 /** The time allowed for the cluster to settle. At startup, nodes wait ten seconds for each other. */

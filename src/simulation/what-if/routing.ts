@@ -2,15 +2,16 @@
  * Adds a router to the simulated topology if a network is routed or a provider moves addresses. The router is on the
  * central switch of each such network, and its clients have addresses outside all subnets, so they can use only the router.
  */
+
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import { providerSchema, routerSchema } from '../../../drivers/scenario/scenario.js';
 import type { Cluster, Package } from '../../config/cluster.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
+import { traitsOfCheck } from '../../core/configured/check-kinds.js';
 import { clientNetsByPackage } from '../../core/configured/client-nets.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
 import { floatingAddresses, floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 import type { InferredWiring, NetworkSegment } from './wiring.js';
-import { traitsOfCheck } from '../../core/configured/check-kinds.js';
 
 type Topology = Scenario['topology'];
 

@@ -2,18 +2,19 @@
  * Describes a cluster as it is now, or as its configuration file defines it. It is plain data because it is sent to
  * worker processes.
  */
+
 import { createHash } from 'node:crypto';
 import type { Cluster, Package } from '../../config/cluster.js';
-import { parseConfigYaml } from '../../config/reading/yaml-reader.js';
 import { parseClusterFile } from '../../config/parse.js';
-import { describeCheck } from '../../render/wording/checks.js';
+import { parseConfigYaml } from '../../config/reading/yaml-reader.js';
 import { findSharedSwitches, type SharedSwitch } from '../../core/reporting/shared-switch.js';
 import type { NicCondition, NodeStatus, PackageStatus } from '../../core/status.js';
 import type { ReadinessTest } from '../../core/wire/health-flags.js';
-import type { InferredWiring } from './wiring.js';
-import { modelBondPorts } from './bonds.js';
 import type { KnownPort } from '../../render/bond-ports.js';
+import { describeCheck } from '../../render/wording/checks.js';
+import { modelBondPorts } from './bonds.js';
 import { inferWiringOfCards } from './shared-cards.js';
+import type { InferredWiring } from './wiring.js';
 
 export interface FailingCheck {
   node: string;

@@ -1,7 +1,8 @@
 /** Validates the faults that a user enters against the names in the cluster, and translates them to faults in the lab. */
-import { nodesHostingArbiter } from '../../core/configured/arbiter-location.js';
-import { unknownNameMessage } from '../../config/problem.js';
-import type { Ms } from '../../core/base/time.js';
+
+import { interfacesOf } from '../../../drivers/scenario/implied-vlans.js';
+import { UnknownFaultError } from '../../../drivers/scenario/scenario-error.js';
+import { splitTrunkNameIntoSwitches } from '../../../drivers/scenario/scenario-layout.js';
 import {
   cableFaultDurationMs,
   isArbiterFault,
@@ -13,15 +14,15 @@ import {
   type NicRef,
   type Scenario,
 } from '../../../drivers/scenario/scenario.js';
+import { unknownNameMessage } from '../../config/problem.js';
+import type { Ms } from '../../core/base/time.js';
+import { nodesHostingArbiter } from '../../core/configured/arbiter-location.js';
+import { resolveComponentNames } from './component-names.js';
 import { FaultError } from './fault-error.js';
 import { buildSimulationModel, simulatedFenceDeviceName } from './model.js';
 import { routingDaemonCheckFaults, runsRoutingDaemon } from './routing.js';
 import type { WhatIfSituation } from './situation.js';
 import { failableSwitches, pingTargetAddresses } from './wiring.js';
-import { UnknownFaultError } from '../../../drivers/scenario/scenario-error.js';
-import { interfacesOf } from '../../../drivers/scenario/implied-vlans.js';
-import { splitTrunkNameIntoSwitches } from '../../../drivers/scenario/scenario-layout.js';
-import { resolveComponentNames } from './component-names.js';
 
 type Topology = Scenario['topology'];
 

@@ -1,14 +1,15 @@
 /** Collects the warnings of an audit other than single points of failure: failover plans and settings that conflict. */
+
 import type { Cluster, Package } from '../../config/cluster.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
-import { packagesWithPrograms, programsInStartOrder } from '../../core/placement/programs.js';
-import { describeReason } from '../../render/wording/reasons.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
+import { packagesWithPrograms, programsInStartOrder } from '../../core/placement/programs.js';
 import { SHARED_SWITCH_FIX } from '../../core/reporting/shared-switch.js';
+import { describeReason } from '../../render/wording/reasons.js';
+import type { AuditCaseResult } from './audit-case.js';
 import { physicalNicName } from './components.js';
 import { BGP_CHECK_ADVICE, packagesBlindToBgpSessions, packagesUsingProvider } from './routing.js';
 import type { FailingCheck, WhatIfSituation } from './situation.js';
-import type { AuditCaseResult } from './audit-case.js';
 
 export function collectAuditWarnings(situation: WhatIfSituation, singles: readonly AuditCaseResult[]): string[] {
   const { cluster } = situation;

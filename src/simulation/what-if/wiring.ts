@@ -13,6 +13,7 @@
  * A switch may carry several separate networks (VLANs). The simulator then uses one bridge per network. On a routed
  * network, the NICs without a `switches:` entry need not share any switch, so their bridge stands for the routers.
  */
+
 import type { Cluster } from '../../config/cluster.js';
 import { isRoutedNet } from '../../core/configured/routed.js';
 import type { NodeStatus } from '../../core/status.js';

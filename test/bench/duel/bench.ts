@@ -1,4 +1,5 @@
 /** Plays the same single and double faults on pairs of baton and of keepalived, and compares what a client sees. */
+
 import { removeLeftoverLabs } from '../../../drivers/namespaces/names.js';
 import { parseBenchOptions, parseChoiceOption, parseCountOption, UsageError, type Bench } from '../bench.js';
 import { whyKeepalivedUnavailable } from '../keepalived.js';

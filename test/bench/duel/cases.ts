@@ -1,4 +1,5 @@
 /** The cases of the duel. A case is one fault (`A`), two faults in turn (`A,B`) or two faults at once (`A+B`). */
+
 import { NODES } from '../outage-site.js';
 
 const NODE_FAULTS = ['power', 'cable', 'silent', 'service', 'stop', 'hang'] as const;

@@ -1,4 +1,5 @@
 /** Compiles and runs the duel's client (client.c). */
+
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';

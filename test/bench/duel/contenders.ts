@@ -1,4 +1,5 @@
 /** Starts the contenders of the duel. Each checks HAProxy, and declares a silent node failed after 1 s. */
+
 import { mkdir, writeFile } from 'node:fs/promises';
 import { DaemonProcess } from '../../../drivers/namespaces/daemon-process.js';
 import { LabKeyFiles } from '../../../drivers/namespaces/keys.js';

@@ -1,4 +1,5 @@
 /** Plays one case on one contender, and judges each step by what the client sees. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { monotonicMs } from '../../../drivers/namespaces/prober.js';
 import type { UndoFault } from '../../../drivers/namespaces/wire-faults.js';

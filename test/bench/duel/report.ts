@@ -1,4 +1,5 @@
 /** Compares the plays of the duel, and formats the totals. */
+
 import { formatBenchTable } from '../table.js';
 import { BATON_CONTENDERS, CONTENDERS, KEEPALIVED_CONTENDERS, type Contender } from './contenders.js';
 import type { Play } from './play.js';

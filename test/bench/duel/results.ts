@@ -1,4 +1,5 @@
 /** Keeps the plays of the duel, optionally in a file with one JSON line for each. A later play replaces an earlier one. */
+
 import { appendFileSync, readFileSync } from 'node:fs';
 import { UsageError } from '../bench.js';
 import type { Contender } from './contenders.js';

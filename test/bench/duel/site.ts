@@ -2,6 +2,7 @@
  * Two nodes with HAProxy, a router and a client on one switch. The site uses the kernel lab's network and faults, but
  * not its probers, so that many sites can run at once.
  */
+
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { labDirectory, labNamespaces, nextLabNamePrefix, removeNamespace } from '../../../drivers/namespaces/names.js';

@@ -1,4 +1,5 @@
 /** Measures how soon baton leaves a lossy link, beside keepalived, and that it stays on a link that is not at fault. */
+
 import { parseBenchOptions, parseChoiceOption, parseCountOption, UsageError, type Bench } from '../bench.js';
 import { whyKeepalivedUnavailable } from '../keepalived.js';
 import { QUALITY_CASES } from './cases.js';

@@ -1,4 +1,5 @@
 /** The faults of the `link-quality` benchmark, and what baton must do about each one. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LinkFaultStatus } from '../../../src/core/reporting/link-status.js';
 import type { QualitySite, SiteLayout } from './site.js';

@@ -1,4 +1,5 @@
 /** Runs one case of the `link-quality` benchmark once, with baton or with keepalived. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { LinkFaultStatus } from '../../../src/core/reporting/link-status.js';
 import { waitUntil } from '../../kit/wait.js';

@@ -1,4 +1,5 @@
 /** Summarizes the runs of the `link-quality` benchmark, and compares their medians with the budgets. */
+
 import { readFileSync } from 'node:fs';
 import { computeSpread } from '../figures.js';
 import { formatBenchTable } from '../table.js';

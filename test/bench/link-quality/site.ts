@@ -3,6 +3,7 @@
  *
  *   client, router (the ping target) ── left ═══ right
  */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';

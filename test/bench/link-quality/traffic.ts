@@ -5,6 +5,7 @@
  *   node traffic.js listen|connect ADDRESS send|receive SECONDS
  *   node traffic.js flood ADDRESS MEGABITS SECONDS
  */
+
 import { createSocket } from 'node:dgram';
 import { connect, createServer, type Socket } from 'node:net';
 

@@ -1,4 +1,5 @@
 /** `test/cli/setup/gateway-kernel.test.ts` shows that clients do not notice the adoption of a route. */
+
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { asRoot, Namespace } from '../../drivers/linux/inside.js';
 

@@ -1,13 +1,14 @@
 /** Tests the `nodeTimeout` that `baton doctor` recommends, and the heartbeat gaps from which it does so. */
+
 import { expect, test } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { diagnoseNodeTimeout } from '../../../src/cli/doctor/node-timeout.js';
-import type { DaemonStatus } from '../../../src/core/reporting/daemon-status.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import { DAY_MS } from '../../../src/config/values/duration.js';
+import type { DaemonStatus } from '../../../src/core/reporting/daemon-status.js';
 import { loadScenario } from '../../../src/simulation/load.js';
-import { healthyEvidence } from '../healthy-host.js';
 import { startLab } from '../../kit/simulator.js';
+import { healthyEvidence } from '../healthy-host.js';
 
 const FILE = `cluster: shop
 key: /k

@@ -1,9 +1,10 @@
 /** Tests on a real kernel which nodes answer, with alpha and four other nodes on one bridge. */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import type { DaemonStatus } from '../../../src/core/reporting/daemon-status.js';
 import { parseCluster } from '../../../src/config/parse.js';
-import { emptyNodeStatus } from '../bare-status.js';
+import type { DaemonStatus } from '../../../src/core/reporting/daemon-status.js';
 import { asRoot, Namespace } from '../../drivers/linux/inside.js';
+import { emptyNodeStatus } from '../bare-status.js';
 
 const MODULE = new URL('../../../src/cli/doctor/peer-probe.ts', import.meta.url);
 

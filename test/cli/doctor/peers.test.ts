@@ -2,6 +2,7 @@
  * Tests what `baton doctor` reports about unreachable nodes: the likely cause, and no advice to force a quorum while
  * one of them is alive.
  */
+
 import { describe, expect, test } from 'vitest';
 import { diagnoseHost } from '../../../src/cli/doctor/diagnose.js';
 import type { HostFacts } from '../../../src/cli/doctor/host-facts.js';

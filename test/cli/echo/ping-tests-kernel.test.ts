@@ -4,6 +4,7 @@
  *     here: eth0 (1500) ── br0 ─┬─ near: eth0
  *                               └─ 1400 ─ far: eth0
  */
+
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { PingTest } from '../../../src/cli/echo/ping-tests.js';
 import { asRoot, Namespace } from '../../drivers/linux/inside.js';

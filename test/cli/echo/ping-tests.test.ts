@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { planPingTests, type PingTestResult, type PingTestOptions } from '../../../src/cli/echo/ping-tests.js';
 import { pingTestText } from '../../../src/cli/output/ping-test-text.js';
-import { noColors } from '../../../src/render/text/colors.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import { parseHostNics } from '../../../src/host/host.js';
+import { noColors } from '../../../src/render/text/colors.js';
 
 const cluster = parseCluster(`
 cluster: shop

@@ -2,6 +2,7 @@
  * Tests `discover`, `join` and `import` on real NICs, going from two unconfigured hosts to the same configuration file
  * on both.
  */
+
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { parseCluster } from '../../../src/config/parse.js';
-import type { HostAddress, HostNic } from '../../../src/host/host.js';
 import { draftNewConfig, addNodeToConfig, stripCommentedConfigSamples } from '../../../src/cli/setup/draft.js';
-import { ConfigEditor } from '../../../src/config/editor.js';
 import { chooseNetworks } from '../../../src/cli/setup/network-choice.js';
 import { withoutGeneratedTiming } from '../../../src/cli/setup/pause-tolerance.js';
 import { adviseOnSpareLinks } from '../../../src/cli/setup/spare-links.js';
 import { surveyHostNetworks } from '../../../src/cli/setup/survey.js';
+import { ConfigEditor } from '../../../src/config/editor.js';
+import { parseCluster } from '../../../src/config/parse.js';
+import type { HostAddress, HostNic } from '../../../src/host/host.js';
 
 const address = (text: string, more = {}): HostAddress => {
   const [ip = '', length] = text.split('/');

@@ -3,6 +3,7 @@
  *
  *   client --- LAN --- eth0 [alpha, beta] eth1 --- WAN --- provider, with the hosts 198.51.100.10 and 2001:db8:9::10
  */
+
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';

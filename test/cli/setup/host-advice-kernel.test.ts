@@ -1,4 +1,5 @@
 /** Tests that advice fits the host: one on which keepalived runs, and one that is only a tie-breaker. */
+
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';

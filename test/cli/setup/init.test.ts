@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
+import { CommandFailure } from '../../../src/cli/command.js';
 import { summarizeProtection } from '../../../src/cli/output/protection-text.js';
 import { parseCheckFlag } from '../../../src/cli/setup/check-flag.js';
 import { addNodeToConfig, addNodeToPackages, setTieBreakerInConfig } from '../../../src/cli/setup/draft.js';
 import { draftFirstPackage, isCreatedByInit, isUneditedSinceInit } from '../../../src/cli/setup/init-draft.js';
 import type { DiscoveredNet } from '../../../src/cli/setup/survey.js';
 import { allOrNothing } from '../../../src/cli/setup/undo.js';
-import { CommandFailure } from '../../../src/cli/command.js';
 import { parseCluster, parseClusterFile } from '../../../src/config/parse.js';
 import type { NodeStatus, PackageStatus } from '../../../src/core/status.js';
 

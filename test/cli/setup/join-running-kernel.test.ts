@@ -1,4 +1,5 @@
 /** Gives a running pair with `quorum: none` its third vote with `baton join`, while a client pings every millisecond. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';

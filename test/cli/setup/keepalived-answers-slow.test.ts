@@ -1,4 +1,5 @@
 /** Checks the answers that the simulator gives about the result of an import. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';

@@ -13,9 +13,9 @@ import {
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { parseCluster } from '../../../src/config/parse.js';
 import { thisHost } from '../../../src/cli/setup/keepalived/host.js';
 import { importKeepalived } from '../../../src/cli/setup/keepalived/import.js';
+import { parseCluster } from '../../../src/config/parse.js';
 import { directoryForSuite } from '../../kit/scoped-directory.js';
 
 const folder = directoryForSuite('import');

@@ -1,4 +1,5 @@
 /** Runs `baton init --monitor` and `baton join` on hosts without systemd. The tests continue from each other. */
+
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';

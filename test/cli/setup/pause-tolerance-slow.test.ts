@@ -1,4 +1,5 @@
 /** Simulates pauses and power losses, at each phase of the heartbeat, with the timing that is generated on a virtual machine. */
+
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { pauseTolerantTiming, setTimingIfMissing } from '../../../src/cli/setup/pause-tolerance.js';

@@ -1,4 +1,5 @@
 /** Runs `baton daemon --clean-up` on the active node of a real cluster, and asks the client whether the address answers. */
+
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';

@@ -1,4 +1,5 @@
 /** Three servers without systemd on one LAN, each with its own host name and files. The LAN's namespace is the client. */
+
 import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,5 @@
 /** Runs `baton join --sudo` against a real sshd and sudo, whose users exist only in a private copy of /etc. */
+
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';

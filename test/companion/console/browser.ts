@@ -1,4 +1,5 @@
 /** The path of Debian's chromium. This file also holds the checks that apply to every page. */
+
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { delimiter, join } from 'node:path';

@@ -1,4 +1,5 @@
 /** Opens connections that stay idle, to a server that the test has started on loopback. */
+
 import { connect, type Socket } from 'node:net';
 import { onTestFinished } from 'vitest';
 

@@ -2,26 +2,27 @@
  * Tests what the web console derives from the status and the event log: the health banner, the history of other nodes
  * and the timeline.
  */
+
 import { beforeAll, describe, expect, test } from 'vitest';
-import { eventText } from '../../../src/render/text/events-text.js';
-import { ansiColors } from '../../../src/render/text/colors.js';
-import type { JournalLine } from '../../../src/core/reporting/daemon-status.js';
+import { parseFault } from '../../../drivers/scenario/fault.js';
+import { consoleUrls } from '../../../src/companion/console/address.js';
+import { EventHistory } from '../../../src/companion/console/event-history.js';
+import { lastFailover, type ConsoleSnapshot } from '../../../src/companion/console/snapshot.js';
+import { computeHealthBanner } from '../../../src/companion/console/view/banner.js';
+import { summarizeEvent } from '../../../src/companion/console/view/event-summary.js';
+import { liveView } from '../../../src/companion/console/view/live.js';
+import { buildTimelineLaneGroups } from '../../../src/companion/console/view/timeline.js';
 import type { Cluster } from '../../../src/config/cluster.js';
 import { parseCluster } from '../../../src/config/parse.js';
-import { consoleUrls } from '../../../src/companion/console/address.js';
-import { lastFailover, type ConsoleSnapshot } from '../../../src/companion/console/snapshot.js';
-import { EventHistory } from '../../../src/companion/console/event-history.js';
-import { buildTimelineLaneGroups } from '../../../src/companion/console/view/timeline.js';
-import { liveView } from '../../../src/companion/console/view/live.js';
-import { summarizeEvent } from '../../../src/companion/console/view/event-summary.js';
-import { computeHealthBanner } from '../../../src/companion/console/view/banner.js';
-import { parseFault } from '../../../drivers/scenario/fault.js';
-import { inferWiring } from '../../../src/simulation/what-if/wiring.js';
-import { timeOfDayAxis } from '../../../src/render/charts/time-axis.js';
+import type { JournalLine } from '../../../src/core/reporting/daemon-status.js';
 import type { NodeStatus } from '../../../src/core/status.js';
+import { timeOfDayAxis } from '../../../src/render/charts/time-axis.js';
+import { ansiColors } from '../../../src/render/text/colors.js';
+import { eventText } from '../../../src/render/text/events-text.js';
+import { inferWiring } from '../../../src/simulation/what-if/wiring.js';
 import { emptyNodeStatus } from '../../cli/bare-status.js';
-import { consoleScenario, numberedPackageConfig } from './network.js';
 import { startLab } from '../../kit/simulator.js';
+import { consoleScenario, numberedPackageConfig } from './network.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 

@@ -1,13 +1,14 @@
 /** Tests that the HTTP server stays available and bounded when clients are idle, slow or send too much. */
+
 import { once } from 'node:events';
 import { Socket } from 'node:net';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { ConnectionPool } from '../../../src/companion/console/connection-pool.js';
 import { HTTP_LIMITS } from '../../../src/companion/console/http/limits.js';
+import { startLab } from '../../kit/simulator.js';
 import { countOpen, openConnections } from './connections.js';
 import { consoleScenario } from './network.js';
 import { startSimulatedConsole, type SimulatedConsole } from './simulated-page.js';
-import { startLab } from '../../kit/simulator.js';
 
 const PATIENTLY = { timeout: 30_000 };
 

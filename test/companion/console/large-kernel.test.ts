@@ -5,11 +5,14 @@
  * In CI, test/companion/console/page-kernel.test.ts covers this feature.
  * @module-tag release
  */
+
 import { expect, test } from 'vitest';
-import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { parseFault } from '../../../drivers/scenario/fault.js';
-import { PackageAvailabilityLogger } from '../../../src/uptime/watch.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { JournalEntry } from '../../../src/core/status.js';
+import { PackageAvailabilityLogger } from '../../../src/uptime/watch.js';
+import { MONITOR_SETTINGS } from '../../core/health/quality/racks.js';
+import { buildLab, startLab } from '../../kit/simulator.js';
 import {
   CHROMIUM_PATH,
   drawingOverflowPx,
@@ -24,8 +27,6 @@ import {
 } from './browser.js';
 import { consoleScenario, monitorScenario, numberedPackageConfig } from './network.js';
 import { startSimulatedConsole } from './simulated-page.js';
-import { MONITOR_SETTINGS } from '../../core/health/quality/racks.js';
-import { buildLab, startLab } from '../../kit/simulator.js';
 
 const NODES = Array.from({ length: 16 }, (_, i) => `node${String(i + 1).padStart(2, '0')}`);
 const KINDS = ['web', 'api', 'db', 'mail', 'dns', 'cache', 'queue', 'files'];

@@ -9,10 +9,10 @@ import { pathsView } from '../../../src/companion/console/view/paths.js';
 import { topologyView } from '../../../src/companion/console/view/topology.js';
 import type { LinkFaultStatus, LinkQualityStatus, PathQualityStatus } from '../../../src/core/reporting/link-status.js';
 import { connectivityByNetwork } from '../../../src/render/text/connectivity.js';
+import { buildLab } from '../../kit/simulator.js';
 import { cleanPaths, daemonWithQuality, LOSSY } from '../../render/text/lossy-status.js';
 import { consoleScenario, GATEWAY, MONITOR_HOSTS, monitorScenario, numberedPackageConfig } from './network.js';
 import { snapshotOf } from './simulated-page.js';
-import { buildLab } from '../../kit/simulator.js';
 
 const DEAD = { state: 'dead', lossRatio: 1 } as const;
 const nicsOf = (...hosts: string[]): string[] => hosts.map((host) => `${host}/eth0`);

@@ -5,6 +5,7 @@
  * In CI, test/companion/console/link-views.test.ts and test/companion/console/page-kernel.test.ts cover this feature.
  * @module-tag release
  */
+
 import { existsSync } from 'node:fs';
 import type { Page } from 'playwright-core';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';

@@ -1,4 +1,5 @@
 /** Nothing can fail over in a cluster without packages and standby interfaces, so its console must not speak of it. */
+
 import { expect, test } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/fault.js';
 import { eventsView } from '../../../src/companion/console/view/events.js';
@@ -7,9 +8,9 @@ import { timelineView } from '../../../src/companion/console/view/timeline.js';
 import type { Alarm } from '../../../src/core/status.js';
 import { alarmWords } from '../../../src/render/alarm/catalog.js';
 import { describeAlarm } from '../../../src/render/alarm/describe.js';
+import { startLab } from '../../kit/simulator.js';
 import { monitorScenario } from './network.js';
 import { snapshotOf } from './simulated-page.js';
-import { startLab } from '../../kit/simulator.js';
 
 const FAILOVER_WORDS =
   /.{0,40}(standby|primary|surrender|fail(s|ed)? ?over|package|quorum|\blease|split brain|virtual IP|moves? |traffic (stays|is still)).{0,40}/gi;

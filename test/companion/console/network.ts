@@ -1,4 +1,5 @@
 /** The gateway address of the clusters that the web console tests use. */
+
 import { scenarioSchema, type Scenario } from '../../../drivers/scenario/scenario.js';
 
 export const GATEWAY = '10.77.0.254';

@@ -2,6 +2,7 @@
  * Tests the web console in a real browser against three daemons in the kernel lab. The tests run in sequence and share
  * state. With BATON_PICTURES=docs/pictures they take the screenshots and include slower steps.
  */
+
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';

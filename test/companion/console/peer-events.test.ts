@@ -1,4 +1,5 @@
 /** Tests which events reach the web console of another node, with a real server and poller on loopback. */
+
 import { expect, onTestFinished, test } from 'vitest';
 import { EventHistory } from '../../../src/companion/console/event-history.js';
 import { PeerPoller } from '../../../src/companion/console/peer-poller.js';

@@ -1,4 +1,5 @@
 /** Tests requests from one companion process to another over loopback. */
+
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';

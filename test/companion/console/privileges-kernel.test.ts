@@ -1,4 +1,5 @@
 /** Tests the privileges of the process that serves HTTP, under the shipped unit and without systemd. */
+
 import { execFileSync, spawnSync, type StdioOptions } from 'node:child_process';
 import { chmodSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -10,9 +11,9 @@ import { hasSystemd, IsolatedSystemd } from '../../daemon/systemd.js';
 import { asRoot } from '../../drivers/linux/inside.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';
+import { startLab } from '../../kit/simulator.js';
 import { consoleScenario } from './network.js';
 import { startSimulatedConsole } from './simulated-page.js';
-import { startLab } from '../../kit/simulator.js';
 
 const PATIENTLY = { timeout: 60_000, interval: 100 };
 

@@ -4,6 +4,7 @@
  * In CI, test/simulation/pages/browser-kernel.test.ts covers this feature.
  * @module-tag release
  */
+
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';

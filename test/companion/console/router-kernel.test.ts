@@ -2,6 +2,7 @@
  * Tests the web console's server from an HTTP client: tokens, bad input, confirmations, an unresponsive daemon and its
  * port.
  */
+
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -11,19 +12,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { addRotationKey, dropOldKey } from '../../../src/config/key.js';
-import type { WebConsoleConfig } from '../../../src/config/model/web-console.js';
-import { SimulationRunner } from '../../../src/companion/console/simulation-runner.js';
 import type {
   LiveUpdate,
   ActionResult,
   TimelineResponse,
   PageRegionId,
 } from '../../../src/companion/console/protocol.js';
+import { SimulationRunner } from '../../../src/companion/console/simulation-runner.js';
+import { addRotationKey, dropOldKey } from '../../../src/config/key.js';
+import type { WebConsoleConfig } from '../../../src/config/model/web-console.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';
+import { startLab } from '../../kit/simulator.js';
 import { GATEWAY, consoleScenario, numberedPackageConfig } from './network.js';
 import { freePort, startSimulatedConsole, type SimulatedConsole } from './simulated-page.js';
-import { startLab } from '../../kit/simulator.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
 const MOVE = { kind: 'package-move', name: 'web', by: 'Ann', to: 'beta' };

@@ -1,11 +1,12 @@
 /** Tries every HTTP route in each role, and compares the results with the table in the manual. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { readAssets } from '../../../src/companion/console/assets.js';
 import { ROUTES, type Route } from '../../../src/companion/console/router.js';
+import { startLab } from '../../kit/simulator.js';
 import { consoleScenario, numberedPackageConfig } from './network.js';
 import { startSimulatedConsole } from './simulated-page.js';
-import { startLab } from '../../kit/simulator.js';
 
 const PAGE = 'docs/reference/http-routes.md';
 const TABLE = /^\| Route .*\n(?:\|.*\n)*/m;

@@ -2,28 +2,29 @@
  * Starts a simulated cluster. This file runs the web console service on loopback, with a real control socket backed by
  * a simulated node.
  */
+
 import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { Control } from '../../../src/client/control.js';
-import type { JournalLine } from '../../../src/core/reporting/daemon-status.js';
+import { ConsoleErrorAlarmAggregator } from '../../../src/companion/console/combined-alarm.js';
+import { EventHistory } from '../../../src/companion/console/event-history.js';
+import { servePeerRequests } from '../../../src/companion/console/peer-server.js';
+import type { AccessLevel } from '../../../src/companion/console/protocol.js';
+import { runCompanionService } from '../../../src/companion/console/service.js';
+import type { ConsoleSnapshot } from '../../../src/companion/console/snapshot.js';
+import { deriveConsoleToken } from '../../../src/companion/console/token.js';
+import { networkSnapshot } from '../../../src/companion/console/wiring.js';
+import type { CompanionContext } from '../../../src/companion/service.js';
 import type { Cluster } from '../../../src/config/cluster.js';
 import { readClusterKeys, writeNewKeyFile } from '../../../src/config/key.js';
 import type { WebConsoleConfig } from '../../../src/config/model/web-console.js';
-import type { CompanionContext } from '../../../src/companion/service.js';
-import { runCompanionService } from '../../../src/companion/console/service.js';
-import { servePeerRequests } from '../../../src/companion/console/peer-server.js';
-import { EventHistory } from '../../../src/companion/console/event-history.js';
-import { deriveConsoleToken } from '../../../src/companion/console/token.js';
-import { ConsoleErrorAlarmAggregator } from '../../../src/companion/console/combined-alarm.js';
-import type { ConsoleSnapshot } from '../../../src/companion/console/snapshot.js';
-import { networkSnapshot } from '../../../src/companion/console/wiring.js';
-import type { AccessLevel } from '../../../src/companion/console/protocol.js';
-import { ControlServer } from '../../../src/daemon/control/control-server.js';
-import { LinkHistoryLog } from '../../../src/daemon/link-history/history-log.js';
+import type { JournalLine } from '../../../src/core/reporting/daemon-status.js';
 import type { OperatorRequest } from '../../../src/core/request.js';
 import type { JournalEntry, NodeStatus } from '../../../src/core/status.js';
+import { ControlServer } from '../../../src/daemon/control/control-server.js';
+import { LinkHistoryLog } from '../../../src/daemon/link-history/history-log.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 /** Returns what the console draws from this status, without the details of other nodes. */

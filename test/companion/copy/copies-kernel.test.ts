@@ -2,6 +2,7 @@
  * Real daemons copy files with real rsync over a real sshd. Each test continues from the state that the previous one
  * left.
  */
+
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -11,8 +12,8 @@ import { batonExecutablePath } from '../../../drivers/namespaces/daemon-process.
 import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';
 import { namespacePids, signalAll } from '../../../drivers/namespaces/power.js';
 import { runUnchecked } from '../../../drivers/namespaces/shell.js';
-import { Control } from '../../../src/client/control.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
+import { Control } from '../../../src/client/control.js';
 import { plainNetwork } from '../../bench/network.js';
 import { hasSystemd, processName, IsolatedSystemd } from '../../daemon/systemd.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';

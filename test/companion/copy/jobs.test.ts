@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
-import { parseCluster } from '../../../src/config/parse.js';
+import { selectTasks } from '../../../src/cli/copy-command.js';
+import { localTenure } from '../../../src/companion/copy/ownership.js';
 import { eventCauseForCopyOutcome, recordCopyOutcomes, readCopyResults } from '../../../src/companion/copy/results.js';
 import { parseRsyncChange } from '../../../src/companion/copy/rsync.js';
 import { CopySchedule } from '../../../src/companion/copy/schedule.js';
-import { selectTasks } from '../../../src/cli/copy-command.js';
 import { copyTasksForNode, labelOf, selectorOf } from '../../../src/companion/copy/task.js';
-import { localTenure } from '../../../src/companion/copy/ownership.js';
-import { checkCopyPreconditions } from '../../../src/host/programs/copy-programs.js';
-import { withoutSecrets } from '../../../src/config/redaction/secrets.js';
+import { parseCluster } from '../../../src/config/parse.js';
 import { textWithoutSecrets } from '../../../src/config/redaction/redacted-config.js';
+import { withoutSecrets } from '../../../src/config/redaction/secrets.js';
 import type { NodeStatus } from '../../../src/core/status.js';
+import { checkCopyPreconditions } from '../../../src/host/programs/copy-programs.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';
 import { configWithCopyJobs } from './cluster-file.js';
 

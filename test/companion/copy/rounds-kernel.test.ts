@@ -5,14 +5,15 @@
  * In CI, test/companion/copy/copies-kernel.test.ts covers this feature.
  * @module-tag release
  */
+
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { canCreateNamespaces } from '../../../drivers/namespaces/prerequisites.js';
-import type { DaemonStatus, CompanionEvent } from '../../../src/core/reporting/daemon-status.js';
-import { parseCluster } from '../../../src/config/parse.js';
 import { runCopyJob, type CopyRunOptions } from '../../../src/companion/copy/run.js';
 import { copyTasksForNode } from '../../../src/companion/copy/task.js';
+import { parseCluster } from '../../../src/config/parse.js';
+import type { DaemonStatus, CompanionEvent } from '../../../src/core/reporting/daemon-status.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';
 import { waitUntil } from '../../kit/wait.js';
 import { configWithCopyJobs } from './cluster-file.js';

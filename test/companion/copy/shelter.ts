@@ -1,4 +1,5 @@
 /** Hides this host's /tmp from a test's systemd. `IsolatedSystemd` has already masked the units that would empty it. */
+
 import { fileURLToPath } from 'node:url';
 import { packageRoot } from '../../../src/config/version.js';
 

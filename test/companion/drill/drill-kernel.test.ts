@@ -5,6 +5,7 @@
  * In CI, test/companion/drill/drill-slow.test.ts and test/daemon/control/roles-kernel.test.ts cover this feature.
  * @module-tag release
  */
+
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';

@@ -1,4 +1,5 @@
 /** Tests a single live drill in the simulator, and the events that can interfere with it. */
+
 import { describe, expect, test } from 'vitest';
 import { LiveFailoverDrill, type DrillOptions } from '../../../src/companion/drill/drill.js';
 import { WEB_ADDRESS, makeDrillScenario, NODES, PACKAGE_WITH_PROGRAM } from './network.js';

@@ -2,9 +2,10 @@
  * Simulates a month of daily drills, run by the real scheduler on each of three nodes with the default timing. The
  * simulator skips the idle time between drills.
  */
+
 import { beforeAll, describe, expect, test } from 'vitest';
-import { DAY_MS } from '../../../src/config/values/duration.js';
 import type { Fault } from '../../../drivers/scenario/scenario.js';
+import { DAY_MS } from '../../../src/config/values/duration.js';
 import { WEB_ADDRESS, makeDrillScenario, NODES, PACKAGE_WITH_PROGRAM } from './network.js';
 import { SIMULATION_START, SimulatedCluster } from './simulated-cluster.js';
 

@@ -2,6 +2,7 @@
  * A topology of three nodes with one standby NIC each, one package, and a client that probes the package's address
  * every millisecond.
  */
+
 import { scenarioSchema, type Scenario } from '../../../drivers/scenario/scenario.js';
 
 export const NODES = ['alpha', 'beta', 'gamma'];

@@ -2,10 +2,11 @@
  * Tests a package's `drill` setting: its syntax, when a drill is due, and how the setting is written to the
  * configuration file.
  */
+
 import { describe, expect, test } from 'vitest';
-import { parseClusterFile } from '../../../src/config/parse.js';
 import { DrillCalendar } from '../../../src/companion/drill/calendar.js';
 import { withDrillSchedule } from '../../../src/companion/drill/plan-text.js';
+import { parseClusterFile } from '../../../src/config/parse.js';
 
 const FILE = `# The shop.
 cluster: shop

@@ -3,19 +3,20 @@
  * wall-clock times, and the real drill scheduler on each node. Idle time is skipped: the clocks of these parts jump
  * ahead, while the state machines' own clocks do not.
  */
+
 import { setImmediate as turn } from 'node:timers/promises';
+import type { Fault, Scenario } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { NoDaemon } from '../../../src/client/control.js';
-import type { JournalLine } from '../../../src/core/reporting/daemon-status.js';
-import type { Fault, Scenario } from '../../../drivers/scenario/scenario.js';
-import type { Node } from '../../../src/core/node.js';
-import { runDrillSchedule } from '../../../src/companion/drill/schedule.js';
 import type { DrillEnvironment } from '../../../src/companion/drill/drill-environment.js';
+import { runDrillSchedule } from '../../../src/companion/drill/schedule.js';
+import type { Node } from '../../../src/core/node.js';
+import type { JournalLine } from '../../../src/core/reporting/daemon-status.js';
+import type { JournalEntry } from '../../../src/core/status.js';
 import { computeReport } from '../../../src/uptime/compute-report.js';
+import { UptimeExchange } from '../../../src/uptime/exchange.js';
 import { belongsInUptimeLog, type UptimeLogEntry } from '../../../src/uptime/uptime-file.js';
 import { PackageAvailabilityLogger } from '../../../src/uptime/watch.js';
-import type { JournalEntry } from '../../../src/core/status.js';
-import { UptimeExchange } from '../../../src/uptime/exchange.js';
 import { buildLab } from '../../kit/simulator.js';
 
 /** The wall-clock time at which the simulation starts, a Monday at noon. */

@@ -4,14 +4,15 @@
  *
  * Proves: docs/samples/prometheus-rules.yml
  */
+
 import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';
-import { Control } from '../../../src/client/control.js';
-import { readClusterFile } from '../../../src/config/parse.js';
 import { parseFault, scenarioSchema } from '../../../drivers/scenario/scenario.js';
-import { startPrometheusMetrics } from '../../../src/companion/metrics/metrics.js';
 import type { SupportArchiveManifest } from '../../../src/cli/support/archive.js';
+import { Control } from '../../../src/client/control.js';
+import { startPrometheusMetrics } from '../../../src/companion/metrics/metrics.js';
+import { readClusterFile } from '../../../src/config/parse.js';
 import { readFileOrNull } from '../../../src/host/host-files.js';
 import { readArchiveFiles } from '../../cli/support/unpacked.js';
 import { waitUntil } from '../../kit/wait.js';

@@ -1,10 +1,10 @@
 import { readFileSync } from 'node:fs';
 import { afterEach, expect, test, vi } from 'vitest';
-import type { DaemonStatus } from '../../../src/core/reporting/daemon-status.js';
+import { EventCounters } from '../../../src/companion/metrics/event-counters.js';
+import { startPrometheusMetrics, STATUS_METRICS } from '../../../src/companion/metrics/metrics.js';
 import type { CompanionContext } from '../../../src/companion/service.js';
 import { parseCluster, readClusterFile } from '../../../src/config/parse.js';
-import { startPrometheusMetrics, STATUS_METRICS } from '../../../src/companion/metrics/metrics.js';
-import { EventCounters } from '../../../src/companion/metrics/event-counters.js';
+import type { DaemonStatus } from '../../../src/core/reporting/daemon-status.js';
 import type { JournalEntry, NodeStatus, PackageStatus } from '../../../src/core/status.js';
 import { emptyNodeStatus } from '../../cli/bare-status.js';
 import { daemonWithQuality, LOSSY } from '../../render/text/lossy-status.js';

@@ -1,4 +1,5 @@
 /** Runs a real Prometheus on loopback, which scrapes each daemon's metrics through a separate HTTP server. */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';

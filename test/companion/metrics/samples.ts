@@ -1,4 +1,5 @@
 /** Loads the alert rules and the dashboard that ship with baton, and runs promtool. */
+
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { resolve } from 'node:path';

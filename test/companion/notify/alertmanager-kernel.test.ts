@@ -1,4 +1,5 @@
 /** Tests the format `alertmanager` against a real server on loopback. The nodes' clocks are moved instead of waiting. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, writeFileSync } from 'node:fs';

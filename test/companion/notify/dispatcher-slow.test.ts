@@ -1,4 +1,5 @@
 /** Tests notification delivery against a real HTTP server that fails in several ways. */
+
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { createServer as createTcpServer, type AddressInfo } from 'node:net';

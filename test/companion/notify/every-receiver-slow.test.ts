@@ -2,6 +2,7 @@
  * Checks what mail, a command and a pager get during random overlapping faults. All receivers are behind the simulated
  * network, and only the client and the injected faults say what is true. `BATON_REPEAT` multiplies the number of seeds.
  */
+
 import { expect, test } from 'vitest';
 import { PACKAGE_METRICS } from '../../../src/companion/metrics/package-metrics.js';
 import { nextRandom } from '../../../src/core/base/random.js';

@@ -1,13 +1,14 @@
 /** Tests the `notify` section of the configuration file: which entries are rejected, and which secrets are hidden. */
+
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { NOTIFY_EVENTS } from '../../../src/config/model/notify-events.js';
-import { parseCluster } from '../../../src/config/parse.js';
-import { withoutSecrets } from '../../../src/config/redaction/secrets.js';
-import { redactNotifySecretsInText, textWithoutSecrets } from '../../../src/config/redaction/redacted-config.js';
-import { consoleLink } from '../../../src/companion/notify/service.js';
 import { createMessage } from '../../../src/companion/notify/message.js';
 import { wantsGroupedIncidents } from '../../../src/companion/notify/notifier.js';
+import { consoleLink } from '../../../src/companion/notify/service.js';
+import { NOTIFY_EVENTS } from '../../../src/config/model/notify-events.js';
+import { parseCluster } from '../../../src/config/parse.js';
+import { redactNotifySecretsInText, textWithoutSecrets } from '../../../src/config/redaction/redacted-config.js';
+import { withoutSecrets } from '../../../src/config/redaction/secrets.js';
 import { configWithReceivers, parseReceivers } from './samples.js';
 
 const mail = (keys: string): string => `mail: { to: a@example.com, from: b@example.com, ${keys} }`;

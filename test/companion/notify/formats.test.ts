@@ -1,13 +1,14 @@
 /** Tests the webhook formats against the constraints that each service publishes, and the escaping in templates. */
+
 import fc from 'fast-check';
 import { XMLParser } from 'fast-xml-parser';
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
-import type { WebhookDestination } from '../../../src/config/model/notification.js';
-import { fillTemplate, templateProblem } from '../../../src/config/values/webhook-template.js';
 import { webhookRequest } from '../../../src/companion/notify/format/request.js';
 import { createDigestMessage, type NotificationMessage } from '../../../src/companion/notify/message.js';
 import { emptyOutbox, enqueueMessage, nextAlertToSend } from '../../../src/companion/notify/outbox.js';
+import type { WebhookDestination } from '../../../src/config/model/notification.js';
+import { fillTemplate, templateProblem } from '../../../src/config/values/webhook-template.js';
 import { makeMessage, parseReceivers } from './samples.js';
 
 const request = (keys: string, message: NotificationMessage) =>

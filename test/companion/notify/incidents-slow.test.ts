@@ -1,4 +1,5 @@
 /** Tests how many notifications a person and a program receive for one simulated fault, and what they contain. */
+
 import { expect, test } from 'vitest';
 import { scenarioSchema, type Scenario } from '../../../drivers/scenario/scenario.js';
 import { INCIDENT_QUIET_PERIOD_MS } from '../../../src/companion/notify/incidents.js';

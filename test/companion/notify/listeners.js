@@ -1,6 +1,7 @@
 // Runs an HTTP server on port 9000 and an SMTP server on port 2525 in the lab's client namespace. The arguments are the
 // address to listen on and the folder where each server records what it receives, as one JSON line per message.
 // An optional third argument is another SMTP port.
+
 import { once } from 'node:events';
 import { appendFileSync } from 'node:fs';
 import { createServer } from 'node:http';

@@ -1,4 +1,5 @@
 /** Tests the SMTP exchange against a server on loopback whose reply at each stage can be chosen. */
+
 import dns from 'node:dns/promises';
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
@@ -6,10 +7,10 @@ import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
-import type { MailDestination } from '../../../src/config/model/notification.js';
 import { attemptTimeoutMs, deliverMessage } from '../../../src/companion/notify/receiver.js';
 import { lookupHost } from '../../../src/companion/notify/transport/host-lookup.js';
 import { ehloName, SMTP_TIMEOUTS, submitMail } from '../../../src/companion/notify/transport/smtp.js';
+import type { MailDestination } from '../../../src/config/model/notification.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';
 import { makeMessage, openDispatcher, parseReceivers, shiftWallClock, soon } from './samples.js';
 

@@ -1,11 +1,12 @@
 /** Takes steps on a simulated cluster with default settings, and collects the mail that all its nodes send. */
+
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { INCIDENT_QUIET_PERIOD_MS } from '../../../src/companion/notify/incidents.js';
 import { mailSubject } from '../../../src/companion/notify/transport/mail.js';
+import { startLab } from '../../kit/simulator.js';
 import { takeSteps } from '../../render/diagnosis/outages.js';
 import { SimulatedNotifiers, type NotifierClass, type TimedMessage } from './simulated-delivery.js';
-import { startLab } from '../../kit/simulator.js';
 
 export class Mailbox {
   readonly lab: SimulatorLab;

@@ -4,6 +4,7 @@
  * In CI, test/companion/notify/outage.test.ts and test/companion/notify/mail-slow.test.ts cover this feature.
  * @module-tag release
  */
+
 import { expect, test } from 'vitest';
 import { messageHeadline } from '../../../src/companion/notify/message.js';
 import { mailBody, mailSubject } from '../../../src/companion/notify/transport/mail.js';

@@ -1,4 +1,5 @@
 /** Tests which situations are reported as outages, and the subjects of their mails. */
+
 import { expect, test } from 'vitest';
 import type { NotificationMessage } from '../../../src/companion/notify/message.js';
 import { mailSubject } from '../../../src/companion/notify/transport/mail.js';

@@ -3,6 +3,7 @@
  *
  * Proves: docs/samples/BATON-MIB.txt
  */
+
 import { createHmac } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -12,9 +13,9 @@ import { parse, stringify } from 'yaml';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';
 import { namespacePids } from '../../../drivers/namespaces/power.js';
 import { BackgroundProcess } from '../../../drivers/namespaces/shell.js';
-import { readFileOrNull } from '../../../src/host/host-files.js';
 import type { NotificationMessage } from '../../../src/companion/notify/message.js';
 import type { NotifyState } from '../../../src/companion/notify/store.js';
+import { readFileOrNull } from '../../../src/host/host-files.js';
 import { plainNetwork } from '../../bench/network.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { waitUntil } from '../../kit/wait.js';

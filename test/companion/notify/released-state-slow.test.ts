@@ -1,4 +1,5 @@
 /** Lets each release write a notify.json with its own code, and continues from that file. 0.1.0 had no notifications. */
+
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';

@@ -1,4 +1,5 @@
 /** Tests which notifications a cluster sends in simulated failures: each event must be sent once, by the expected node. */
+
 import { expect, test } from 'vitest';
 import { notificationsInScenario } from './simulated-delivery.js';
 

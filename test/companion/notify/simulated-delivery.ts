@@ -1,12 +1,13 @@
 /** Runs a notifier on each node of a simulated cluster, with the same input as in the companion process. */
+
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { emptySingleEventState } from '../../../src/companion/notify/single-events.js';
+import { SLOW_DELIVERY_MS } from '../../../src/companion/notify/dispatcher.js';
 import type { NotificationMessage } from '../../../src/companion/notify/message.js';
 import { Notifier, type MessagesByReceiver } from '../../../src/companion/notify/notifier.js';
-import { SLOW_DELIVERY_MS } from '../../../src/companion/notify/dispatcher.js';
 import { emptyOutbox, nextAlertToSend } from '../../../src/companion/notify/outbox.js';
 import type { Receiver } from '../../../src/companion/notify/receiver.js';
+import { emptySingleEventState } from '../../../src/companion/notify/single-events.js';
 import type { NotifyState } from '../../../src/companion/notify/store.js';
 import type { NodeStatus } from '../../../src/core/status.js';
 import { openScenarioBackend } from '../../../src/simulation/labs.js';

@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
-import type { JournalLine } from '../../../src/core/reporting/daemon-status.js';
 import type { NotificationMessage } from '../../../src/companion/notify/message.js';
 import { isSubscribedTo } from '../../../src/companion/notify/outbox.js';
 import { emptySingleEventState, type SingleEventState } from '../../../src/companion/notify/single-events.js';
+import type { JournalLine } from '../../../src/core/reporting/daemon-status.js';
 import { singleEventsOf, statusOf, type Observation } from './observation.js';
 
 /** Creates a node that saw no problem during its first second, unless `book` already records one. */

@@ -1,4 +1,5 @@
 /** Tests `baton notify test` against HTTPS and SMTPS servers on loopback, whose certificate comes from a private CA. */
+
 import { execFile, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,5 @@
 /** Runs the notifiers of released versions on the simulator, and replaces them while problems are open. */
+
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { describe, expect, test } from 'vitest';

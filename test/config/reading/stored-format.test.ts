@@ -1,4 +1,5 @@
 /** A record without a format number has format 1, and a record of a later format is refused and left alone. */
+
 import { createHash } from 'node:crypto';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

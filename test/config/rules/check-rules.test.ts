@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';
-import { textWithoutSecrets } from '../../../src/config/redaction/redacted-config.js';
 import { newPrivilegedSettings } from '../../../src/config/privileged-settings.js';
 import type { ConfigFinding } from '../../../src/config/problem.js';
+import { textWithoutSecrets } from '../../../src/config/redaction/redacted-config.js';
 import { findConfigWarnings } from '../../../src/config/rules/warnings.js';
 import { configErrorsWith, twoNodeConfigWith, type TextReplacement } from '../two-nodes.js';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { ClusterFileError } from '../../../src/config/problem.js';
 import { parseClusterFile } from '../../../src/config/parse.js';
+import { ClusterFileError } from '../../../src/config/problem.js';
 
 const MAC = '02:ba:73:00:00:64';
 

@@ -1,4 +1,5 @@
 /** A rule that is newer than a release refuses in `check` and `apply`, but lets batond load the file. */
+
 import { expect, test } from 'vitest';
 import { assertApplicable, parseCluster, parseClusterFile } from '../../../src/config/parse.js';
 import { ClusterFileError, isErrorForCheck } from '../../../src/config/problem.js';

@@ -1,4 +1,5 @@
 /** Tests the warnings about the order and the parameters of storage and NFS resources. */
+
 import { expect, test } from 'vitest';
 import { parseClusterFile } from '../../../src/config/parse.js';
 import { isErrorForCheck } from '../../../src/config/problem.js';

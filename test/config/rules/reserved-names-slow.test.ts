@@ -1,11 +1,12 @@
 /** A node named `arbiter` cannot be created, but a cluster that already has one keeps running. */
+
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { draftNewConfig, addNodeToConfig } from '../../../src/cli/setup/draft.js';
 import { whyChangeIsRefused } from '../../../src/config/change.js';
 import { parseCluster, parseClusterFile } from '../../../src/config/parse.js';
-import { draftNewConfig, addNodeToConfig } from '../../../src/cli/setup/draft.js';
 import { directoryForSuite } from '../../kit/scoped-directory.js';
 import { TWO_NODE_CONFIG } from '../two-nodes.js';
 

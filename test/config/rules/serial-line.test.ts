@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { parseClusterFile } from '../../../src/config/parse.js';
 import { maxSerialLeaseRenewalMs } from '../../../src/config/rules/serial-line.js';
-import { HeartbeatNetwork } from '../../core/health/heartbeat-network.js';
 import { PART_KIND } from '../../../src/core/wire/part.js';
 import { serialFrameLength } from '../../../src/core/wire/serial.js';
+import { HeartbeatNetwork } from '../../core/health/heartbeat-network.js';
 
 function file(baud: number, timing = 'default', packages = 1): string {
   const serial = `serial: { device: /dev/ttyUSB0, baud: ${baud} }`;

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseCluster, parseClusterFile } from '../../../src/config/parse.js';
-import { withoutSecrets } from '../../../src/config/redaction/secrets.js';
 import { textWithoutSecrets } from '../../../src/config/redaction/redacted-config.js';
+import { withoutSecrets } from '../../../src/config/redaction/secrets.js';
 import { programsInStartOrder } from '../../../src/core/placement/programs.js';
 import { ocfAgentResource, storageConfigText } from '../storage-file.js';
 

@@ -2,8 +2,8 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { Ajv } from 'ajv';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { buildConfigJsonSchema } from '../../../src/config/schema/json-schema.js';
 import { parseCluster } from '../../../src/config/parse.js';
+import { buildConfigJsonSchema } from '../../../src/config/schema/json-schema.js';
 import { TWO_NODE_CONFIG } from '../two-nodes.js';
 
 const validate = new Ajv({ strictTypes: false }).compile(buildConfigJsonSchema());

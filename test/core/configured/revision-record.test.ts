@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { expect, test } from 'vitest';
+import { encryptConfigText, decryptConfigText } from '../../../drivers/config-payload.js';
 import {
   classifyConfigFileOnDisk,
   initialRevisionRecord,
@@ -11,7 +12,6 @@ import {
   withRunningConfig,
   type RevisionRecord,
 } from '../../../src/core/configured/revision-record.js';
-import { encryptConfigText, decryptConfigText } from '../../../drivers/config-payload.js';
 
 const revision = (number: number, id: string) => ({ number, since: { term: 1, revision: number }, id });
 const onProbation = withRunningConfig(initialRevisionRecord('old'), {

@@ -1,4 +1,5 @@
 /** Simulates two nodes with a health check, with all invariants enabled. */
+
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { parseScenario } from '../../../src/simulation/load.js';
 import { runScenario } from '../../../src/simulation/scenario-run.js';

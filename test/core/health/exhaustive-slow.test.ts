@@ -5,7 +5,9 @@
  * In CI, test/core/health/interfaces/nic-diagnosis.test.ts covers this feature.
  * @module-tag release
  */
+
 import { describe, expect, it } from 'vitest';
+import { repetitions } from '../../repetitions.js';
 import { Fabric, FAST_TIMING } from './fabric.js';
 import {
   generateFaultCases,
@@ -16,7 +18,6 @@ import {
   type FaultCase,
   type VerdictsByNic,
 } from './faults.js';
-import { repetitions } from '../../repetitions.js';
 
 const STEP = Math.ceil(97 / repetitions(1));
 

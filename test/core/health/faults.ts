@@ -4,12 +4,13 @@
  * reaches the clients, the primary does not, and no failover happens. The clients are connected to one switch, and so
  * is the ping target if there is one.
  */
-import { verdictLabel as describeVerdict } from '../../../src/core/health/interfaces/verdict.js';
+
 import {
   diagnoseNic,
   summarizeReachability,
   type NicEvidence,
 } from '../../../src/core/health/interfaces/nic-diagnosis.js';
+import { verdictLabel as describeVerdict } from '../../../src/core/health/interfaces/verdict.js';
 import type { ConnectivityMatrix } from '../../../src/core/health/poller/matrix.js';
 import type { PingTargetEvidence } from '../../../src/core/health/targets/target.js';
 

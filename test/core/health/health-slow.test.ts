@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { failbackHeldUntil } from '../../../src/core/health/interfaces/verdict.js';
 import * as health from '../../../src/core/health/health.js';
+import { failbackHeldUntil } from '../../../src/core/health/interfaces/verdict.js';
 import { lightPollIntervalMs } from '../../../src/core/health/poller/poll-schedule.js';
 import { makePackage } from '../placement/snapshots.js';
 import { DEFAULT_TIMING, Fabric, FAST_TIMING, type FabricOptions } from './fabric.js';

@@ -1,4 +1,5 @@
 /** Runs an `interface` check and a check that is limited to one node in the simulator, with all invariants enabled. */
+
 import { expect, test } from 'vitest';
 import { failuresOf } from './checked-pair.js';
 

@@ -2,10 +2,14 @@
  * The link reports of 64 nodes with four NICs each do not fit in one poll frame or heartbeat, so they are spread over
  * several rounds.
  */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { buildLinkReports } from '../../../src/core/health/heartbeats/link-report.js';
 import { HEARTBEAT_LENGTH_MAX, maxPartsLength } from '../../../src/core/wire/heartbeat.js';
+import { decodeConnectivityReport, CONNECTIVITY_PART_KIND } from '../../../src/core/wire/link-report.js';
 import { encodedPartLength, PART_MAX_BYTES } from '../../../src/core/wire/part.js';
+import type { PollFrame } from '../../../src/core/wire/poll-content.js';
 import {
   clusterNameHash,
   decodePoll,
@@ -13,9 +17,6 @@ import {
   POLL_MULTICAST_MAC,
   POLL_LENGTH_MAX,
 } from '../../../src/core/wire/poll.js';
-import type { PollFrame } from '../../../src/core/wire/poll-content.js';
-import { decodeConnectivityReport, CONNECTIVITY_PART_KIND } from '../../../src/core/wire/link-report.js';
-import { buildLinkReports } from '../../../src/core/health/heartbeats/link-report.js';
 import { KEY_ID } from '../../no-cipher.js';
 import { DEFAULT_TIMING, Fabric, fakeAuthTag } from './fabric.js';
 

@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { requestLinkReadingIfDue } from '../../../src/core/health/link-details/readings.js';
-import { describeSwitchPort, nicLoad } from '../../../src/core/health/quality/link-facts.js';
 import * as health from '../../../src/core/health/health.js';
+import { requestLinkReadingIfDue } from '../../../src/core/health/link-details/readings.js';
 import { qualityOf } from '../../../src/core/health/quality/access.js';
+import { describeSwitchPort, nicLoad } from '../../../src/core/health/quality/link-facts.js';
 import type { HealthContext } from '../../../src/core/health/state.js';
 import type { DeviceReading } from '../../../src/core/io/link-reading.js';
 import { HeartbeatNetwork, type HeartbeatNode } from './heartbeat-network.js';

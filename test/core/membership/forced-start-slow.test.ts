@@ -1,4 +1,5 @@
 /** Tests, on simulated clusters, which history wins after a forced quorum, and when a node may start a package (rules P5, E12, N3). */
+
 import { describe, expect, test } from 'vitest';
 import { start, VIP } from './simulated-cluster.js';
 

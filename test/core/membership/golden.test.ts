@@ -3,6 +3,7 @@
  * `BATON_GOLDEN=1 npx vitest run test/core/membership/golden`. Repeated messages are shown only when they change, and times
  * are simulated milliseconds.
  */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';

@@ -1,4 +1,5 @@
 /** Tests, on simulated clusters, when a stopping node lends its vote, and how the vote returns. */
+
 import { describe, expect, test } from 'vitest';
 import { start, VIP, type Kind } from './simulated-cluster.js';
 

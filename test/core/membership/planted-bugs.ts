@@ -2,6 +2,7 @@
  * Bugs that a test can plant deliberately, to show that it is able to find them. The product code knows nothing about
  * them.
  */
+
 import { decodeMembershipMessage, encodeMembershipMessage } from '../../../src/core/wire/membership-message.js';
 import type { HeartbeatPart } from '../../../src/core/wire/part.js';
 

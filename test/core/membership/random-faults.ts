@@ -1,4 +1,5 @@
 /** Swarm testing: each seed injects its own mix of faults. Then all faults are healed, and every package must run again. */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import { ARBITER_VOTER_NAME } from '../../../src/core/membership/replication/cluster-state.js';
 import type { SimNode } from './sim-node.js';

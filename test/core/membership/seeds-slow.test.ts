@@ -2,11 +2,12 @@
  * Runs the membership stage under random faults, with consecutive seeds from `BATON_SEED`. `BATON_MODE=a2` selects one
  * kind of cluster. `BATON_REPEAT=0.01` runs a single seed and prints its event log.
  */
+
 import { expect, test } from 'vitest';
-import { isViolation, runRandomFaults } from './random-faults.js';
-import type { ClusterMode } from './simulation.js';
 import { repetitions } from '../../repetitions.js';
 import { SEED as from } from '../../seed.js';
+import { isViolation, runRandomFaults } from './random-faults.js';
+import type { ClusterMode } from './simulation.js';
 
 const mode = process.env['BATON_MODE'] as ClusterMode | undefined;
 const count = repetitions(100);

@@ -1,4 +1,5 @@
 /** Starts simulated clusters with default timing, for the tests of who votes and who serves. */
+
 import { expect } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { buildClusterFromSpec, type StrategyClusterSpec } from '../../../src/simulation/explorer/aim/fixture.js';

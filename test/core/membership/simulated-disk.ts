@@ -3,13 +3,14 @@
  * starts for that node until it does. `record` exposes the state that the invariant checker needs from any kind of
  * arbiter.
  */
-import { newestVersionInBlocks } from '../../../src/core/membership/arbiter/disk-arbiter.js';
+
 import type {
   ArbiterAnswer,
   ArbiterDiskBlock,
   DiskRequest,
   ArbiterDiskReadResult,
 } from '../../../src/core/membership/arbiter/arbiter-record.js';
+import { newestVersionInBlocks } from '../../../src/core/membership/arbiter/disk-arbiter.js';
 import {
   ARBITER_VOTER_NAME,
   compareVersions,

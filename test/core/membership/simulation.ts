@@ -4,15 +4,11 @@
  * cluster state is lost, epochs increase (S4), and everything runs again after the last fault (L1). One seed determines
  * the whole run.
  */
-import {
-  decodeMembershipMessage,
-  type ClusterStateAttachment,
-  type MembershipMessage,
-} from '../../../src/core/wire/membership-message.js';
-import type { HeartbeatPart } from '../../../src/core/wire/part.js';
-import type { Ms } from '../../../src/core/base/time.js';
+
 import type { Cluster, PackageResource } from '../../../src/config/cluster.js';
 import { TIMING_PROFILES } from '../../../src/config/timing.js';
+import { nextRandom } from '../../../src/core/base/random.js';
+import type { Ms } from '../../../src/core/base/time.js';
 import type {
   ArbiterAnswer,
   ArbiterRecord,
@@ -26,14 +22,19 @@ import {
   type StateVersion,
   type Voter,
 } from '../../../src/core/membership/replication/cluster-state.js';
-import { isQuorum } from '../../../src/core/membership/voters/quorum.js';
 import type { DurableRecord } from '../../../src/core/membership/state.js';
-import { nextRandom } from '../../../src/core/base/random.js';
+import { isQuorum } from '../../../src/core/membership/voters/quorum.js';
 import type { JournalEntry } from '../../../src/core/status.js';
+import {
+  decodeMembershipMessage,
+  type ClusterStateAttachment,
+  type MembershipMessage,
+} from '../../../src/core/wire/membership-message.js';
+import type { HeartbeatPart } from '../../../src/core/wire/part.js';
 import { CLUSTER_DEFAULTS, PACKAGE_DEFAULTS } from '../../bare-cluster.js';
 import { claimNewestClusterState, plantedBugs } from './planted-bugs.js';
-import { SimulatedDiskArbiter } from './simulated-disk.js';
 import { SimNode, type Datagram } from './sim-node.js';
+import { SimulatedDiskArbiter } from './simulated-disk.js';
 
 /**
  * The kind of cluster; the digit is the number of nodes. `s` has no quorum and `n` has no arbiter. With `a` (etcd) and

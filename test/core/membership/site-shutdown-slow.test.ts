@@ -1,4 +1,5 @@
 /** Tests, on simulated clusters, which nodes must return after the nodes have stopped one after another (rule V1). */
+
 import { expect, test } from 'vitest';
 import { start, VIP } from './simulated-cluster.js';
 

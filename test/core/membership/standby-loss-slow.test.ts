@@ -1,4 +1,5 @@
 /** Tests, on simulated clusters with default timing, that the active node keeps serving when others fail or leave. */
+
 import { describe, expect, test } from 'vitest';
 import { start, VIP, type Kind } from './simulated-cluster.js';
 

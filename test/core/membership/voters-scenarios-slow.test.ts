@@ -2,14 +2,15 @@
  * Scenarios of voter changes that random faults rarely or never produce. They run in the `MembershipSimulation`, which checks the
  * invariants.
  */
+
 import { afterEach, describe, expect, test, vi } from 'vitest';
-import type * as quorum from '../../../src/core/membership/voters/quorum.js';
 import { ARBITER_VOTER_NAME, type ClusterState } from '../../../src/core/membership/replication/cluster-state.js';
 import type { DurableRecord } from '../../../src/core/membership/state.js';
-import { plantedBugs, type PlantedBug } from './planted-bugs.js';
-import type { SimNode } from './sim-node.js';
+import type * as quorum from '../../../src/core/membership/voters/quorum.js';
 import { makeClusterState, STORAGE_IDS, webPlacedOn, makeVersion, voter } from './bench.js';
+import { plantedBugs, type PlantedBug } from './planted-bugs.js';
 import { isViolation } from './random-faults.js';
+import type { SimNode } from './sim-node.js';
 import { MembershipSimulation, type SimulationOptions, type ClusterMode } from './simulation.js';
 
 vi.mock('../../../src/core/membership/voters/quorum.js', async (original) => {

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { TCP_CHECK, makePackage, makeSnapshot, type SnapshotSetup } from './snapshots.js';
 import { decidePlacements } from '../../../src/core/placement/decision.js';
+import { TCP_CHECK, makePackage, makeSnapshot, type SnapshotSetup } from './snapshots.js';
 
 describe('properties of placement for any cluster snapshot', () => {
   const health = fc.constantFrom('alive', 'suspect', 'lost', 'left', 'unheard');

@@ -1,4 +1,5 @@
 /** Tests which dry runs warn that clients would lose a package. The command line asks about these warnings. */
+
 import { expect, test } from 'vitest';
 import type { OperatorAnswer, OperatorRequest } from '../../../src/core/request.js';
 import { start, VIP } from '../membership/simulated-cluster.js';

@@ -2,10 +2,11 @@
  * Simulates packages that depend on or exclude each other over time, and checks that placement converges and stays
  * stable.
  */
+
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { checkPackageConstraints, indexPackages } from '../../../src/config/rules/package-constraints.js';
 import type { Package } from '../../../src/config/cluster.js';
+import { checkPackageConstraints, indexPackages } from '../../../src/config/rules/package-constraints.js';
 import { PlacementSimulation } from './placement-simulation.js';
 import { makePackage } from './snapshots.js';
 

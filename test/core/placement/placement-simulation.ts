@@ -2,6 +2,7 @@
  * Simulates package placement over time, assuming that every decision is carried out and each start or stop takes a
  * moment.
  */
+
 import type { Package } from '../../../src/config/cluster.js';
 import { decidePlacements } from '../../../src/core/placement/decision.js';
 import type { ClusterSnapshot } from '../../../src/core/placement/state.js';

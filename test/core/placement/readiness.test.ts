@@ -1,4 +1,5 @@
 /** Tests that failed readiness tests prevent voluntary moves, and never a failover. */
+
 import { describe, expect, test } from 'vitest';
 import { decidePlacements } from '../../../src/core/placement/decision.js';
 import { planRequest } from '../../../src/core/placement/requests/request-planning.js';

@@ -2,11 +2,12 @@
  * Tests that every node can report why a package is where it is, even after a restart and after the deciding
  * coordinator has died.
  */
+
 import { expect, it } from 'vitest';
-import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { loadScenario } from '../../../src/simulation/load.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
+import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { PackageStatus } from '../../../src/core/status.js';
+import { loadScenario } from '../../../src/simulation/load.js';
 import { startLab } from '../../kit/simulator.js';
 
 async function webOn(lab: SimulatorLab, node: string): Promise<PackageStatus | undefined> {

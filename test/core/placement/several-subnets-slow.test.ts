@@ -1,4 +1,5 @@
 /** Tests a package with a virtual IP on each of several networks, some of which are down. */
+
 import { expect, test } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { serviceStates } from '../../../src/render/alarm/service-state.js';

@@ -2,9 +2,10 @@
  * Tests nodes that are online but not eligible to run a package: packages there leave, and packages on their way there
  * go elsewhere.
  */
+
 import { describe, expect, test } from 'vitest';
-import { planRequest } from '../../../src/core/placement/requests/request-planning.js';
 import { whyPackageWillNotRun } from '../../../src/core/placement/decision.js';
+import { planRequest } from '../../../src/core/placement/requests/request-planning.js';
 import { placementChangesFor, makePackage, makeSnapshot, type PlacementCase, type SnapshotSetup } from './snapshots.js';
 
 const full = { stores: false };

@@ -1,4 +1,5 @@
 /** Tests the reachability probes and the moves that follow from them on simulated clusters with default timing. */
+
 import { describe, expect, test } from 'vitest';
 import { parseFault, type Scenario } from '../../../drivers/scenario/scenario.js';
 import type { Action } from '../../../src/core/action.js';

@@ -1,4 +1,5 @@
 /** Tests the verdict that the reachability stage draws from the clients of each port and from the probes. */
+
 import { describe, expect, test } from 'vitest';
 import { StagePair, VIP, type Conditions } from './stage-pair.js';
 

@@ -1,4 +1,5 @@
 /** Tests when the hold on an address that moves to another package ends. */
+
 import { expect, test } from 'vitest';
 import { createChangeFixture, labAddress, packageConfig, THREE_NODES } from './fixture.js';
 

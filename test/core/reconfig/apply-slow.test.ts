@@ -2,6 +2,7 @@
  * Applies configuration files to a simulated cluster and tests the edge cases of rules F1 to F7. The `file-*` scenarios
  * cover the ordinary cases.
  */
+
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** Restarts simulated nodes with an edited file that was never applied (rules F8 and F9). */
+
 import { expect, test } from 'vitest';
 import { createChangeFixture, ETCD_QUORUM, labAddress, nodesConfig, packageConfig, THREE_NODES } from './fixture.js';
 

@@ -1,4 +1,5 @@
 /** The default nodes of the fixture: a simulated cluster that accepts configuration changes and checks all invariants. */
+
 import { parseFault, scenarioSchema } from '../../../drivers/scenario/scenario.js';
 import { buildLab } from '../../kit/simulator.js';
 

@@ -1,4 +1,5 @@
 /** Lets a simulated node return alone with a file that is older than the cluster's revision (rule F15). */
+
 import { expect, test } from 'vitest';
 import { createChangeFixture, ETCD_QUORUM, labAddress, packageConfig } from './fixture.js';
 

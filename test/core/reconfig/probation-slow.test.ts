@@ -1,4 +1,5 @@
 /** Planned moves and failing programs during the probation period of a new configuration. */
+
 import { expect, test } from 'vitest';
 import { addressResource, packageConfig, createChangeFixture, THREE_NODES } from './fixture.js';
 

@@ -1,4 +1,5 @@
 /** Changes how a running program is monitored. */
+
 import { expect, test } from 'vitest';
 import { addressResource, createChangeFixture, THREE_NODES } from './fixture.js';
 

@@ -1,4 +1,5 @@
 /** Switches a simulated pair between `quorum: none` and a quorum, and interrupts the switch at each of its steps. */
+
 import { expect, test } from 'vitest';
 import type { ClusterState } from '../../../src/core/membership/replication/cluster-state.js';
 import { createChangeFixture, ETCD_QUORUM, labAddress, nodesConfig, packageConfig, THREE_NODES } from './fixture.js';

@@ -1,4 +1,5 @@
 /** Tests restarts with a grace period (rules U1 to U3) in each kind of cluster. */
+
 import { expect, test } from 'vitest';
 import { labAddress, ETCD_QUORUM, packageConfig, createChangeFixture, THREE_NODES } from './fixture.js';
 

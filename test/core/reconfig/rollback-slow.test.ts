@@ -1,4 +1,5 @@
 /** Tests what a revision that is rolled back leaves behind (rule F6). */
+
 import { expect, test } from 'vitest';
 import { addressResource, createChangeFixture, labAddress } from './fixture.js';
 

@@ -1,4 +1,5 @@
 /** Simulates the order in which `baton join` adds the second node to a cluster of `baton init`, and takes it out again. */
+
 import { expect, test } from 'vitest';
 import { createChangeFixture, labAddress, nodesConfig, packageConfig } from './fixture.js';
 

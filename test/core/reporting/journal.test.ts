@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { Action } from '../../../src/core/action.js';
+import type { NodeEnvironment } from '../../../src/core/environment.js';
 import {
   clearAlarm,
   raiseAlarm,
@@ -7,7 +8,6 @@ import {
   clearAlarmsForRemovedSubjects,
 } from '../../../src/core/reporting/journal.js';
 import type { Alarm, DecisionExplanation } from '../../../src/core/status.js';
-import type { NodeEnvironment } from '../../../src/core/environment.js';
 import { ENGLISH } from '../../../src/render/wording/english.js';
 
 class Stage {

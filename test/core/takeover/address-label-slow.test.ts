@@ -1,4 +1,5 @@
 /** Applies configurations that add, change and remove the label of a served virtual IP, in the simulator. */
+
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { parseScenario } from '../../../src/simulation/load.js';

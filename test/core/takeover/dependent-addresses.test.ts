@@ -2,11 +2,12 @@
  * Tests removing a service address that is the interface's primary IPv4 address: the host's own addresses and routes
  * must survive.
  */
+
 import { expect, it } from 'vitest';
 import type { Route } from '../../../src/core/input.js';
+import { makeTypicalKernel } from './bench.js';
 import { FloatingBench, packageWithAddresses, FLOATING_V4 } from './floating/floating-bench.js';
 import type { ModelKernel } from './model-kernel.js';
-import { makeTypicalKernel } from './bench.js';
 
 const PROMOTE = 'ipv4/conf/{nic}/promote_secondaries';
 const ROUTE = { family: 4, table: 254, protocol: 4, scope: 0, type: 1, tos: 0, nic: 'eth0', flags: 0 } as const;

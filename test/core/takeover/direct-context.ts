@@ -1,4 +1,5 @@
 /** Lets a table test call one function of the takeover stage on the state of a bench. */
+
 import type { PeerLookupAndMessaging, TakeoverContext } from '../../../src/core/takeover/context.js';
 import type { FloatingBench } from './floating/floating-bench.js';
 

@@ -2,10 +2,11 @@
  * Tests exclusive packages, which must never run on two nodes, on whole simulated clusters. Each test also fails if the
  * simulated disk is corrupted.
  */
+
 import { describe, expect, test } from 'vitest';
+import { drillBlockers } from '../../../src/companion/drill/blockers.js';
 import type { ProgramRun } from '../../../src/core/input.js';
 import { monitorResult, commandResult, interpretProgramProbe } from '../../../src/core/takeover/program/result.js';
-import { drillBlockers } from '../../../src/companion/drill/blockers.js';
 import { diagnose } from '../../../src/render/diagnosis/diagnose.js';
 import { ADDRESS, filesystemResource, execResource, withFenceAgents, NODES, startProgramLab } from './program-lab.js';
 

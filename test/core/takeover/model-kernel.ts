@@ -4,12 +4,13 @@
  * routes that use it as `src`. An IPv4 replace hits the first route with the same key on any NIC. An IPv6 append
  * creates a multipath route.
  */
+
 import type { Action, KernelNetworkChange } from '../../../src/core/action.js';
-import { samePrefix } from '../../../src/core/wire/ip.js';
 import type { Address, Input, Neighbour, NicObservation, Route, KernelStepFailure } from '../../../src/core/input.js';
 import { canonicalRouteText } from '../../../src/core/takeover/nic-config/identity.js';
 import { routeKey } from '../../../src/core/takeover/nic-config/identity.js';
 import { addressKey } from '../../../src/core/takeover/nic-config/identity.js';
+import { samePrefix } from '../../../src/core/wire/ip.js';
 
 const SECONDARY = 0x01;
 const TENTATIVE = 0x40;

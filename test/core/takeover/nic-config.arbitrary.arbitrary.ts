@@ -2,6 +2,7 @@
  * Generates random hosts with two NICs on one network and a third on another. The first NIC has a random configuration
  * that the model kernel accepts.
  */
+
 import fc from 'fast-check';
 import type { Address, NextHop, Route } from '../../../src/core/input.js';
 import { ModelKernel } from './model-kernel.js';

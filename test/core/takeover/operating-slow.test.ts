@@ -1,6 +1,8 @@
 /** Tests the commands and reports that operators and programs send about packages, on whole simulated clusters. */
+
 import { describe, expect, test } from 'vitest';
 import { checkClusterPrerequisites } from '../../../src/cli/cluster-check.js';
+import { allowViolation } from '../../kit/simulator.js';
 import {
   ADDRESS,
   filesystemResource,
@@ -10,7 +12,6 @@ import {
   startProgramLab,
   serviceResource,
 } from './program-lab.js';
-import { allowViolation } from '../../kit/simulator.js';
 
 const DB = { exclusive: true, resources: [filesystemResource(), ADDRESS, execResource('db')] };
 

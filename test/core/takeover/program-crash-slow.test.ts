@@ -1,4 +1,5 @@
 /** Tests on simulated clusters that the exit of a program's process is noticed early, and when that must cause nothing. */
+
 import { describe, expect, test } from 'vitest';
 import { ADDRESS, startProgramLab } from './program-lab.js';
 

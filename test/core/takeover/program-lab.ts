@@ -1,8 +1,9 @@
 /** Simulates three nodes with one package of programs, and records the commands that their process supervisors run. */
+
 import { expect } from 'vitest';
+import { parseFault } from '../../../drivers/scenario/fault.js';
 import type { RunProgramAction } from '../../../src/core/action.js';
 import { buildClusterFromSpec } from '../../../src/simulation/explorer/aim/fixture.js';
-import { parseFault } from '../../../drivers/scenario/fault.js';
 import { buildLab } from '../../kit/simulator.js';
 
 export const NODES = ['alpha', 'beta', 'gamma'];

@@ -1,4 +1,5 @@
 /** Tests the conditions under which a node starts a program and releases a package. */
+
 import { expect, test } from 'vitest';
 import { ADDRESS, execResource, startProgramLab } from './program-lab.js';
 

@@ -1,4 +1,5 @@
 /** Tests the life cycle of a package with programs, on whole simulated clusters. */
+
 import { describe, expect, test } from 'vitest';
 import { ADDRESS, execResource, NODES, startProgramLab, serviceResource } from './program-lab.js';
 

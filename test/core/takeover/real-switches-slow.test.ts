@@ -1,4 +1,5 @@
 /** Tests a pair without a quorum behind switches that answer ARP themselves, limit its rate, or cut a node off. */
+
 import { describe, expect, test } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/fault.js';
 import { ETHERTYPE_ARP } from '../../../src/core/wire/ethernet.js';

@@ -1,4 +1,5 @@
 /** Gives the simulated node beta a new address, on the host and in the configuration, in either order. */
+
 import { expect, test } from 'vitest';
 import { createChangeFixture, labAddress, nodesConfig, THREE_NODES } from '../reconfig/fixture.js';
 

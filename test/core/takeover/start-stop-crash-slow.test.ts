@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { sortedJson } from '../../../src/core/takeover/nic-config/identity.js';
 import type { SavedNicFailoverState } from '../../../src/core/takeover/daemon-run/earlier-run.js';
-import { ModelKernel } from './model-kernel.js';
+import { sortedJson } from '../../../src/core/takeover/nic-config/identity.js';
 import { initialTakeoverState } from '../../../src/core/takeover/state.js';
 import { WorkerKilled, makeTypicalKernel, SETTINGS_AT_BOOT, TakeoverBench } from './bench.js';
+import { ModelKernel } from './model-kernel.js';
 
 const ALL = ['10.77.0.1', '10.77.0.5', 'fd77::1'];
 

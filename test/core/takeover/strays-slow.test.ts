@@ -2,6 +2,7 @@
  * Tests exclusive programs that are started outside baton on a standby (rule X8), and monitors that hang, on simulated
  * clusters.
  */
+
 import { describe, expect, test } from 'vitest';
 import { ADDRESS, filesystemResource, execResource, withFenceAgents, NODES, startProgramLab } from './program-lab.js';
 

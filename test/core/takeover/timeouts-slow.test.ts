@@ -1,7 +1,8 @@
 /** Tests the separate timeouts of start, stop and monitor commands, on simulated clusters. */
+
 import { expect, test } from 'vitest';
-import { maxMoveDelayFromProgramsMs } from '../../../src/core/placement/programs.js';
 import { drillDowntimeLimit } from '../../../src/companion/drill/drill.js';
+import { maxMoveDelayFromProgramsMs } from '../../../src/core/placement/programs.js';
 import { ADDRESS, filesystemResource, execResource, NODES, startProgramLab, serviceResource } from './program-lab.js';
 
 const TIMEOUTS = { startTimeout: '7s', stopTimeout: '5s', monitorTimeout: '3s' };

@@ -1,8 +1,5 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { formatIp } from '../../../src/core/wire/ip.js';
-import { readMac } from '../../../src/core/wire/mac.js';
-import { PART_MAX_BYTES } from '../../../src/core/wire/part.js';
 import {
   decodeProbeRequest,
   decodeProbeResult,
@@ -11,6 +8,9 @@ import {
   PROBE_ADDRESSES_MAX,
   MAX_OWN_MACS_PER_PROBE_MESSAGE,
 } from '../../../src/core/wire/address-probe.js';
+import { formatIp } from '../../../src/core/wire/ip.js';
+import { readMac } from '../../../src/core/wire/mac.js';
+import { PART_MAX_BYTES } from '../../../src/core/wire/part.js';
 
 const octets = (length: number): fc.Arbitrary<Uint8Array> => fc.uint8Array({ minLength: length, maxLength: length });
 const mac = octets(6).map((bytes) => readMac(bytes, 0));

@@ -1,5 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import type { OperatorAnswer, ClusterRequest } from '../../../src/core/request.js';
 import {
   decodeForwardedRequest,
   decodeForwardedResponse,
@@ -8,7 +9,6 @@ import {
   parseClusterRequest,
 } from '../../../src/core/wire/forwarded-request.js';
 import { PART_MAX_BYTES } from '../../../src/core/wire/part.js';
-import type { OperatorAnswer, ClusterRequest } from '../../../src/core/request.js';
 
 const text = (bytes: Uint8Array): string => String.fromCharCode(...bytes);
 const bytes = (written: string): Uint8Array => Uint8Array.from(written, (it) => it.charCodeAt(0));

@@ -5,12 +5,14 @@
  * In CI, test/core/wire/heartbeat.test.ts and test/core/wire/poll-slow.test.ts cover this feature.
  * @module-tag release
  */
+
 import { createHmac } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import * as arp from '../../../src/core/wire/arp.js';
 import { checksumV6 } from '../../../src/core/wire/checksum.js';
 import { decodeEthernet, encodeEthernet, type EthernetFrame } from '../../../src/core/wire/ethernet.js';
 import * as ndp from '../../../src/core/wire/ndp.js';
+import type { PollFrame } from '../../../src/core/wire/poll-content.js';
 import {
   clusterNameHash,
   decodePoll,
@@ -19,12 +21,11 @@ import {
   POLL_LENGTH_MAX,
   POLL_HMAC_LENGTH,
 } from '../../../src/core/wire/poll.js';
-import type { PollFrame } from '../../../src/core/wire/poll-content.js';
+import { KEY_ID } from '../../no-cipher.js';
+import { SEED as seed } from '../../seed.js';
 import { FrameMutator } from './mutator.js';
 import * as vector from './vectors.js';
 import { MAC_ONE } from './vectors.js';
-import { KEY_ID } from '../../no-cipher.js';
-import { SEED as seed } from '../../seed.js';
 
 const payload = (bytes: Uint8Array): Uint8Array => (decodeEthernet(bytes) as EthernetFrame).payload;
 

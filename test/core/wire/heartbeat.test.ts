@@ -1,6 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createCipher } from '../../../drivers/cipher.js';
+import type { HealthReason, NicHealth } from '../../../src/core/status.js';
 import {
   HEARTBEAT_ECHO_AGE_MAX_MS,
   channelKeyDerivationInfo,
@@ -22,7 +23,6 @@ import {
 import { decodeNicReport, encodeNicReport, unpackNicHealth, packNicHealth } from '../../../src/core/wire/nic-report.js';
 import { encodedPartLength } from '../../../src/core/wire/part.js';
 import { clusterNameHash } from '../../../src/core/wire/poll.js';
-import type { HealthReason, NicHealth } from '../../../src/core/status.js';
 import { KEY_ID } from '../../no-cipher.js';
 
 const cipher = createCipher(Uint8Array.from({ length: 32 }, (_, i) => i));

@@ -1,4 +1,5 @@
 /** Builds LLDP frames for tests. */
+
 import { encodeEthernet } from '../../../src/core/wire/ethernet.js';
 import { ETHERTYPE_LLDP, NEAREST_BRIDGE_MAC } from '../../../src/core/wire/lldp.js';
 

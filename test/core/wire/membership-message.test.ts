@@ -1,6 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
+  decodeHeartbeatHeader,
+  encodeHeartbeatHeader,
+  type HeartbeatHeader,
+} from '../../../src/core/wire/heartbeat-header.js';
+import {
   decodeMembershipMessage,
   serializeClusterState,
   encodeMembershipMessage,
@@ -11,11 +16,6 @@ import {
   type WireStateVersion,
 } from '../../../src/core/wire/membership-message.js';
 import { PART_MAX_BYTES } from '../../../src/core/wire/part.js';
-import {
-  decodeHeartbeatHeader,
-  encodeHeartbeatHeader,
-  type HeartbeatHeader,
-} from '../../../src/core/wire/heartbeat-header.js';
 
 const PACKAGES = ['web', 'db', 'nfs', 'mail', 'dns', 'ldap', 'ntp', 'git', 'wiki'];
 

@@ -1,6 +1,7 @@
 import { createHmac } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import type { PollFrame } from '../../../src/core/wire/poll-content.js';
 import {
   clusterNameHash,
   decodePoll,
@@ -9,7 +10,6 @@ import {
   POLL_MULTICAST_MAC,
   POLL_LENGTH_MAX,
 } from '../../../src/core/wire/poll.js';
-import type { PollFrame } from '../../../src/core/wire/poll-content.js';
 import { KEY_ID } from '../../no-cipher.js';
 
 const hmac = (bytes: Uint8Array): Uint8Array =>

@@ -1,5 +1,5 @@
-import fc from 'fast-check';
 import { crc32 as zlibCrc } from 'node:zlib';
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   crc32,

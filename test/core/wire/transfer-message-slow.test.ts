@@ -1,5 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { PART_MAX_BYTES } from '../../../src/core/wire/part.js';
+import { decodeRevisionReport, encodeRevisionReport } from '../../../src/core/wire/revision-report.js';
 import {
   decodeConfigChunk,
   decodeTransferMessage,
@@ -7,8 +9,6 @@ import {
   encodeTransferMessage,
   CONFIG_CHUNK_LENGTH,
 } from '../../../src/core/wire/transfer-message.js';
-import { PART_MAX_BYTES } from '../../../src/core/wire/part.js';
-import { decodeRevisionReport, encodeRevisionReport } from '../../../src/core/wire/revision-report.js';
 
 const ID = '000102030405060708090a0b0c0d0e0f';
 const hex = ({ bytes }: { bytes: Uint8Array }) => Buffer.from(bytes).toString('hex');

@@ -2,6 +2,7 @@
  * Checks baton's frames with Wireshark's dissectors: the fields are as intended, the checksums are correct, and no
  * frame is malformed.
  */
+
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** Follows blocked clients through the moves of a package between real daemons. Each test continues from the last. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { kernelLabUnavailableReason, NamespacesLab } from '../../../drivers/namespaces/lab.js';

@@ -1,4 +1,5 @@
 /** Builds connection keys for tests. */
+
 import { addressKeyOf, type ConnectionKey } from '../../../drivers/linux/connections/connection-key.js';
 
 /** Returns the n-th of up to 2^32 different connections to port 80 of `local`. */

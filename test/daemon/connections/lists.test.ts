@@ -1,4 +1,5 @@
 /** Tests the sender's and the receiver's side of a connection list together. */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {

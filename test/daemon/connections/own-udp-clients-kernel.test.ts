@@ -1,4 +1,5 @@
 /** Moves a package to a node that is itself a UDP client of a port that NAT publishes on the virtual IPs. */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { expect, test, vi } from 'vitest';
 import { kernelLabUnavailableReason, NamespacesLab } from '../../../drivers/namespaces/lab.js';

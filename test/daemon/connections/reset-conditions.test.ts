@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import type { NodeState } from '../../../src/core/node.js';
 import type { LocalPackageState } from '../../../src/core/environment.js';
+import type { NodeState } from '../../../src/core/node.js';
 import {
   hasReleasedAddresses,
   mustDestroySockets,

@@ -4,6 +4,7 @@
  *
  *   far ── client ── left ── alpha, beta, gamma
  */
+
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';

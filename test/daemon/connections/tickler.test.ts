@@ -1,8 +1,8 @@
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
 import { addressKeyOf } from '../../../drivers/linux/connections/connection-key.js';
-import type { ResetPackage, TicklePhase } from '../../../src/daemon/connections/reset-conditions.js';
 import { PagedList } from '../../../src/daemon/connections/paged-list.js';
 import { ReceivedLists } from '../../../src/daemon/connections/received-lists.js';
+import type { ResetPackage, TicklePhase } from '../../../src/daemon/connections/reset-conditions.js';
 import { Tickler } from '../../../src/daemon/connections/tickler.js';
 import { manyKeys } from './keys.js';
 

@@ -1,4 +1,5 @@
 /** Moves a package between real daemons whose hosts redirect a port and deny outgoing connections. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { kernelLabUnavailableReason, NamespacesLab } from '../../../drivers/namespaces/lab.js';

@@ -1,4 +1,5 @@
 /** Tests roles and limits on a real socket. The test chooses the peer credentials, so that it does not need root. */
+
 import { statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';

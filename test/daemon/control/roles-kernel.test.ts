@@ -2,6 +2,7 @@
  * Runs the commands in each role against real daemons, and compares the results with the table in the manual. To update
  * the table, set BATON_GOLDEN=1.
  */
+
 import { execFile } from 'node:child_process';
 import { chmodSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { promisify } from 'node:util';

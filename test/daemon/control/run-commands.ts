@@ -2,6 +2,7 @@
  * A program that runs baton commands as one user, and prints their results as JSON. All commands share this process,
  * because a process for each would take minutes. Its argument is the JSON of a `CommandBatch`.
  */
+
 import { Config, settings } from '@oclif/core';
 
 export interface CommandBatch {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { suppressActionsInShadowMode, type ReplyToSuppressedAction } from '../../../src/daemon/engine/shadow.js';
 import type { Action } from '../../../src/core/action.js';
+import { suppressActionsInShadowMode, type ReplyToSuppressedAction } from '../../../src/daemon/engine/shadow.js';
 
 const record = { storageId: 'a'.repeat(32), term: 1, votedFor: null, document: null };
 

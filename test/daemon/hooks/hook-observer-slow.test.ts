@@ -1,13 +1,14 @@
 /** Follows the states that hooks receive through faults of a simulated cluster. */
+
 import { expect, test } from 'vitest';
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { HookState } from '../../../src/config/model/hook.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import type { LocalPackageState } from '../../../src/core/environment.js';
-import type { ObservedNode } from '../../../src/daemon/hooks/hook-state.js';
 import type { Node } from '../../../src/core/node.js';
 import { HookObserver } from '../../../src/daemon/hooks/hook-observer.js';
+import type { ObservedNode } from '../../../src/daemon/hooks/hook-state.js';
 import { plainNetwork } from '../../bench/network.js';
 import { buildLab } from '../../kit/simulator.js';
 

@@ -1,4 +1,5 @@
 /** Follows the hooks of real daemons through the life of a package. Each test continues from the last. */
+
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { parse, stringify } from 'yaml';

@@ -1,4 +1,5 @@
 /** Opens history files that the code of version 0.4.0 has written. */
+
 import { readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';

@@ -1,4 +1,5 @@
 /** Writes a long link history directly into its tiers, as a daemon would have over that time. */
+
 import { join } from 'node:path';
 import type { LinkHistoryPoint } from '../../../src/client/link-history.js';
 import { HISTORY_FOLDER } from '../../../src/daemon/link-history/history-log.js';

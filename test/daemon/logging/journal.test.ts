@@ -1,8 +1,8 @@
 import { appendFileSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it, vi } from 'vitest';
-import { Journal } from '../../../src/daemon/logging/journal.js';
 import type { JournalEntry } from '../../../src/core/status.js';
+import { Journal } from '../../../src/daemon/logging/journal.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';
 
 const entry = (cause: string): JournalEntry => ({ at: 5, event: 'operator', cause });

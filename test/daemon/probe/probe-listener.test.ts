@@ -1,4 +1,5 @@
 /** The probe listener on loopback, with clients that misbehave. */
+
 import { once } from 'node:events';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';

@@ -1,4 +1,5 @@
 /** Probes real daemons as a load balancer would, at the nodes' own addresses. Each test continues from the last. */
+
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { kernelLabUnavailableReason, NamespacesLab } from '../../../drivers/namespaces/lab.js';
 import { BackgroundProcess, runUnchecked } from '../../../drivers/namespaces/shell.js';

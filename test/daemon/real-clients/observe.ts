@@ -1,4 +1,5 @@
 /** Runs rows side by side in one cluster with default settings, and records what the clients and the operator see. */
+
 import { appendFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { getPriority, setPriority } from 'node:os';

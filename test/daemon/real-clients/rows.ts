@@ -1,4 +1,5 @@
 /** The outages and the harmless changes. Each package starts on alpha, with a server on both nodes. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { expect, vi } from 'vitest';
 import { fail2ban, openvpnClient, type Service } from './servers.js';

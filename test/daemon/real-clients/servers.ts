@@ -1,4 +1,5 @@
 /** Configures the real servers of the table. They read and write files only in the lab's folders. */
+
 import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { isIPv6 } from 'node:net';

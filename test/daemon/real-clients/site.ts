@@ -1,4 +1,5 @@
 /** One row's share of the cluster: its package, addresses, ports and servers, and the changes that can be made to them. */
+
 import { isIPv6 } from 'node:net';
 import type { NamespacesLab } from '../../../drivers/namespaces/lab.js';
 import { BackgroundProcess, loadNftRules, runOrThrow } from '../../../drivers/namespaces/shell.js';

@@ -1,4 +1,5 @@
 /** Compares what baton reports and does with what the clients of real servers get, for every row of `rows.ts`. */
+
 import { existsSync } from 'node:fs';
 import { beforeAll, describe, expect, it } from 'vitest';
 import { kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';

@@ -1,4 +1,5 @@
 /** A program that runs in the clients' namespace. It starts and stops clients on request, and reports their results. */
+
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { Resolver } from 'node:dns/promises';

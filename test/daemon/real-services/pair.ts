@@ -1,4 +1,5 @@
 /** A pair of nodes with the default settings, on which a test runs a real server and its client. */
+
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { TestContext } from 'vitest';

@@ -1,4 +1,5 @@
 /** `phone.js ADDRESS SECONDS` calls through a SIP proxy, and sends sound for that time. It exits with 0 if the sound has come back. */
+
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -4,6 +4,7 @@
  * In CI, test/core/reachability/special-ports-slow.test.ts and test/simulation/scenarios-slow.test.ts cover this feature.
  * @module-tag release
  */
+
 import { execFileSync } from 'node:child_process';
 import { chmodSync, readFileSync, rmSync } from 'node:fs';
 import { describe, test } from 'vitest';

@@ -1,4 +1,5 @@
 /** Tests `baton daemon --gate-only` on the real kernel, in a separate namespace. */
+
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';

@@ -5,6 +5,7 @@
  * In CI, test/config/released-files.test.ts covers this feature.
  * @module-tag release
  */
+
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

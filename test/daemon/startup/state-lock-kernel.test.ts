@@ -2,6 +2,7 @@
  * Starts real daemons on one state directory. Two of them would be one voter with two states, and could vote twice in a
  * term (rule E5).
  */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

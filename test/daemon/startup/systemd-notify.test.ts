@@ -1,8 +1,9 @@
 /** The test plays systemd's side of sd_notify(3): a datagram socket whose path is in the environment. */
+
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { ReceiveBatch } from '../../../drivers/linux/sockets/receive-batch.js';
 import { AF, openSocket, SOCK, type NativeSocket } from '../../../drivers/linux/native/socket.js';
+import { ReceiveBatch } from '../../../drivers/linux/sockets/receive-batch.js';
 import { startSystemdWatchdog, notifySystemd } from '../../../src/daemon/startup/systemd-notify.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 

@@ -1,4 +1,5 @@
 /** Restarts real daemons with configuration files that were never applied (rules F8, F9 and F15). */
+
 import { appendFileSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';

@@ -1,4 +1,5 @@
 /** Tests that hosts without credentials cannot take the tie-breaker's connections or time from the nodes. */
+
 import { expect, it } from 'vitest';
 import {
   Admission,

@@ -1,4 +1,5 @@
 /** A tie-breaker's host in its own subnet, behind a router and a link that delays every packet. */
+
 import { chownSync, mkdirSync, rmSync, writeFileSync, chmodSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { compileProber, NetworkProbeProcess } from '../../../drivers/namespaces/prober.js';

@@ -6,6 +6,7 @@
  * test/cli/setup/join-running-kernel.test.ts cover this feature.
  * @module-tag release
  */
+
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';

@@ -1,4 +1,5 @@
 /** Starts `baton arbiter serve` as the service does. */
+
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -1,10 +1,12 @@
 /** Tests the tie-breaker together with its client, on loopback. A relay between them can hold, drop or replace frames. */
+
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
+import { serializeArbiterRecord } from '../../../drivers/arbiter/record.js';
 import { TieBreakerArbiter } from '../../../drivers/arbiter/tie-breaker/client.js';
 import {
   decodeRequest,
@@ -14,7 +16,6 @@ import {
   randomVersion,
 } from '../../../drivers/arbiter/tie-breaker/protocol.js';
 import { encryptRecord } from '../../../drivers/arbiter/tie-breaker/record-cipher.js';
-import { serializeArbiterRecord } from '../../../drivers/arbiter/record.js';
 import type { Cluster } from '../../../src/config/cluster.js';
 import { deriveTransportKey } from '../../../src/config/tie-breaker-credentials.js';
 import type {

@@ -1,4 +1,5 @@
 /** Runs health checks against real sockets, files, processes and programs on this host. */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { createServer as createHttp, type IncomingMessage, type Server } from 'node:http';
 import { createServer as createTcp, type AddressInfo, type Server as TcpServer } from 'node:net';
@@ -7,8 +8,8 @@ import { createServer as createTls } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { runCheck } from '../../../drivers/agent/check-runner.js';
 import type { CheckTarget } from '../../../src/config/cluster.js';
-import { programs, type Programs } from './inside-program.js';
 import { describeCheckFailure } from '../../../src/render/wording/checks.js';
+import { programs, type Programs } from './inside-program.js';
 
 const probe = async (check: CheckTarget, withinMs = 5000) => {
   const { result, failure } = await runCheck({ kind: 'run-check', id: 1, package: 'web', check, withinMs });

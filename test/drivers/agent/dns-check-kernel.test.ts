@@ -1,4 +1,5 @@
 /** Runs the `dns` check against a real dnsmasq on the loopback interface. */
+
 import { spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';

@@ -1,4 +1,5 @@
 /** Runs the `dns` check against UDP sockets that reply in ways that a correct server does not. */
+
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram';
 import { once } from 'node:events';
 import { expect, onTestFinished, test } from 'vitest';

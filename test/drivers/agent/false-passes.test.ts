@@ -1,4 +1,5 @@
 /** Situations in which a check could pass although the service does not work. */
+
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

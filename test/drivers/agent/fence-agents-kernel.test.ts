@@ -1,16 +1,17 @@
 /** Tests agents from the fence-agents package: their metadata, and real runs of fence_dummy. */
+
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseMetadata, readMetadata } from '../../../drivers/agent/metadata.js';
 import { runCommandInSandbox } from '../../../drivers/agent/run-once.js';
 import type { Cluster, FenceAgent } from '../../../src/config/cluster.js';
-import { checkFenceAgents } from '../../../src/host/quorum/fence-readiness.js';
 import {
   canUnfenceRemotely,
   fenceAgentEffectOnAddresses,
   buildFenceAgentRun,
 } from '../../../src/core/membership/fencing/fence-agent.js';
+import { checkFenceAgents } from '../../../src/host/quorum/fence-readiness.js';
 import { programs, type Programs } from './inside-program.js';
 
 const METADATA = `<?xml version="1.0" ?>

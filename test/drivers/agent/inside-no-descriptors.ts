@@ -1,4 +1,5 @@
 /** A child process for runner-slow.test.ts. It uses up all file descriptors, runs a program and prints the outcome. */
+
 import { openSync } from 'node:fs';
 import { AgentRunner } from '../../../drivers/agent/runner.js';
 

@@ -1,4 +1,5 @@
 /** A folder of root-owned test programs. It is below /run, because nothing below /tmp is trusted. */
+
 import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';

@@ -1,4 +1,5 @@
 /** Tests commands that run through a real launcher, started here without systemd, and commands that run as other users. */
+
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { chmodSync, chownSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

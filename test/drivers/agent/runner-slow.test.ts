@@ -1,4 +1,5 @@
 /** Tests the programs that are run on behalf of the state machine. */
+
 import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, mkdirSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,8 +8,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { AgentExitedInput, RunFenceAgentAction } from '../../../drivers/agent/agent-port.js';
 import { AgentRunner } from '../../../drivers/agent/runner.js';
 import { whyProgramIsUnsafeToRun } from '../../../drivers/agent/trust.js';
-import { programs, type Programs } from './inside-program.js';
 import { compiledPathOf } from '../../kit/compiled.js';
+import { programs, type Programs } from './inside-program.js';
 
 let made: Programs;
 

@@ -1,4 +1,5 @@
 /** Watches real listeners and processes. Only the watch's timer is simulated. */
+
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Server } from 'node:net';

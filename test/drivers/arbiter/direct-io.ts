@@ -1,4 +1,5 @@
 /** Returns whether files in the temporary directory support direct I/O. Files on a tmpfs do not before Linux 6.6. */
+
 import { closeSync, constants, openSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

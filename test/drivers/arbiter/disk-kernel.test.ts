@@ -2,6 +2,7 @@
  * Tests arbiter disks backed by files: the exact byte layout, rejected disks, two-disk setups, torn blocks, locks, and
  * a disk that hangs.
  */
+
 import {
   closeSync,
   openSync,
@@ -32,14 +33,14 @@ import {
   initializeArbiterDisks,
   type ArbiterDiskSpec,
 } from '../../../drivers/arbiter/disk/preparation.js';
-import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
-import { supportsDirectIo } from './direct-io.js';
 import type {
   ArbiterAnswer,
   ArbiterDiskBlock,
   DiskRequest,
 } from '../../../src/core/membership/arbiter/arbiter-record.js';
 import type { ClusterState } from '../../../src/core/membership/replication/cluster-state.js';
+import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
+import { supportsDirectIo } from './direct-io.js';
 
 const KEY = deriveDiskKey(Buffer.alloc(32, 7));
 const OTHER = deriveDiskKey(Buffer.alloc(32, 8));

@@ -1,14 +1,15 @@
 /** Tests the channel to the disk I/O process: responses by the deadline, key rotation, and a disk that hangs. */
+
 import { execFileSync } from 'node:child_process';
 import { utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, it } from 'vitest';
 import { deriveDiskKey } from '../../../drivers/arbiter/disk/layout.js';
 import { initializeArbiterDisks } from '../../../drivers/arbiter/disk/preparation.js';
+import type { ArbiterAnswer } from '../../../src/core/membership/arbiter/arbiter-record.js';
 import { compiledPathOf } from '../../kit/compiled.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';
 import { supportsDirectIo } from './direct-io.js';
-import type { ArbiterAnswer } from '../../../src/core/membership/arbiter/arbiter-record.js';
 
 const CASES = compiledPathOf(new URL('./inside-disk-line.ts', import.meta.url));
 const hex = (byte: string): string => byte.repeat(32);

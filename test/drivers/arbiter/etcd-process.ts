@@ -2,6 +2,7 @@
  * Runs Debian's etcd for a test, as a single member with its own data directory, on the loopback interface of the
  * current network namespace.
  */
+
 import { type ChildProcess, spawn } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';

@@ -1,4 +1,5 @@
 /** disk-line-kernel.test.ts runs this file in a separate process. `story FOLDER` prints the arbiter's responses as JSON. */
+
 import { readdirSync, readFileSync, readlinkSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -1,14 +1,15 @@
 /** Test cases that etcd-kernel.test.ts runs inside a network namespace. Each starts its own etcd servers. */
+
 import { execFileSync } from 'node:child_process';
 import { copyFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { EtcdArbiter } from '../../../drivers/arbiter/etcd.js';
 import { serializeArbiterRecord } from '../../../drivers/arbiter/record.js';
+import type { Cluster } from '../../../src/config/cluster.js';
 import type { ArbiterAnswer, ArbiterCompareAndSwapToken } from '../../../src/core/membership/arbiter/arbiter-record.js';
-import { EtcdProcess } from './etcd-process.js';
 import { clearArbiter } from '../../../src/daemon/arbiter-clearing.js';
 import { checkArbiterEndpoints } from '../../../src/host/quorum/arbiter-readiness.js';
-import type { Cluster } from '../../../src/config/cluster.js';
+import { EtcdProcess } from './etcd-process.js';
 import { sampleArbiterRecord } from './sample-record.js';
 
 const SOON_MS = 5000;

@@ -1,4 +1,5 @@
 /** Tests the real baton-keeper with real scripts that misbehave. */
+
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -7,9 +8,9 @@ import { KeeperClient } from '../../../drivers/keeper/keeper.js';
 import { writeProgramRunRecord } from '../../../drivers/keeper/records.js';
 import type { RunProgramAction } from '../../../src/core/action.js';
 import type { KeeperInput, ProgramRun } from '../../../src/core/input.js';
+import { whySharedDiskUnavailable } from '../../bench/shared-disk.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { asRoot } from '../linux/inside.js';
-import { whySharedDiskUnavailable } from '../../bench/shared-disk.js';
 
 const WAIT_OPTIONS = { timeout: 20_000, interval: 5 };
 let runDir: string;

@@ -2,6 +2,7 @@
  * Tests the counting of clients on the real kernel. Each case has its own port on an IPv4 and an IPv6 address, so all
  * of them run at once. The tests share one node, and depend on their order.
  */
+
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';

@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { WakeLatenessStats } from '../../../drivers/linux/runtime/wake-timer.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
-import type * as cases from './inside/driver.js';
 import { asRoot, Namespace } from './inside.js';
+import type * as cases from './inside/driver.js';
 
 const module = new URL('./inside/driver.ts', import.meta.url);
 type Cases = typeof cases;

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { FILTERED_ADDRESSES_MAX } from '../../../src/core/takeover/announce/request-filter.js';
-import type * as cases from './inside/frames.js';
 import { asRoot, Namespace } from './inside.js';
+import type * as cases from './inside/frames.js';
 
 const module = new URL('./inside/frames.ts', import.meta.url);
 type Cases = typeof cases;

@@ -1,4 +1,5 @@
 /** Tests which flows a drain keeps on the real kernel, and what bounds it. The test takes the state machine's part. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { asRoot } from './inside.js';

@@ -2,6 +2,7 @@
  * Kernels before 6.9 reject the nftables persist flag with one of these errors. The gate is then created without the
  * flag.
  */
+
 import { constants } from 'node:os';
 import { expect, it } from 'vitest';
 import { OWNER_FLAG_UNSUPPORTED_ERRNOS } from '../../../drivers/linux/gate/gatekeeper.js';

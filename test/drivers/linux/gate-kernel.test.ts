@@ -2,18 +2,19 @@
  * Tests the gate on the real kernel. Node `a` has the virtual IPs, and client `b` is at the other end of the
  * link. Some tests add a host `c` that `a` routes for, on a NIC that belongs to no configured network.
  */
+
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { FromWriter, ToWriter, WriterSetting } from './inside/gate-process.js';
 import { chainsOf, GATE_TABLES } from '../../../drivers/linux/gate/rules.js';
+import { nextRandom } from '../../../src/core/base/random.js';
 import { macvlanName } from '../../../src/core/wire/macvlan.js';
+import { repetitions } from '../../repetitions.js';
 import { buildHostBehind } from './host-behind.js';
 import { asRoot, isKernelBefore, Namespace } from './inside.js';
+import type { FromWriter, ToWriter, WriterSetting } from './inside/gate-process.js';
 import { formatAsNftDebug } from './nft-debug-format.js';
 import { NamespaceProcess } from './process.js';
-import { repetitions } from '../../repetitions.js';
-import { nextRandom } from '../../../src/core/base/random.js';
 
 const WRITER = new URL('./inside/gate-process.ts', import.meta.url);
 const CHECK = new URL('./inside/gate-check.ts', import.meta.url);

@@ -2,6 +2,7 @@
  * Tests the renewal of the lease with packets on the real kernel (rule G9). The lease and the token are long, so that no
  * result depends on the host's speed. `gate-kernel.test.ts` suspends the writer at each step.
  */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { packetTimeouts } from '../../../drivers/gate-extension.js';

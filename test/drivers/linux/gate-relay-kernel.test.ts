@@ -1,4 +1,5 @@
 /** Tests the gate's rules for relayed moves and drains on the real kernel. The test takes the state machine's part. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { RELAY_LINGER_MS } from '../../../src/core/io/relay.js';

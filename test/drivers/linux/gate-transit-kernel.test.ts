@@ -7,12 +7,13 @@
  * In CI, test/drivers/linux/gate-kernel.test.ts covers this feature.
  * @module-tag release
  */
+
 import { execFileSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { FromWriter, ToWriter } from './inside/gate-process.js';
 import { asRoot, Namespace } from './inside.js';
+import type { FromWriter, ToWriter } from './inside/gate-process.js';
 import { NamespaceProcess } from './process.js';
 
 const WRITER = new URL('./inside/gate-process.ts', import.meta.url);

@@ -1,4 +1,5 @@
 /** Adds a host that the node `a` routes for, such as a container, to the network of the gate's tests. `b` is the client. */
+
 import { Namespace } from './inside.js';
 
 export function buildHostBehind(a: Namespace, b: Namespace): Namespace {

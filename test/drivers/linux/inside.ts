@@ -6,6 +6,7 @@
  *
  * The function runs in a separate process in the namespace. Its arguments and return value are passed as JSON.
  */
+
 import { execFileSync, spawn } from 'node:child_process';
 import { release } from 'node:os';
 import { canCreateNamespaces } from '../../../drivers/namespaces/prerequisites.js';

@@ -1,14 +1,15 @@
 /** Tests the components of the kernel state mirror without a kernel. */
+
 import { readdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { Neighbour, Route } from '../../../src/core/input.js';
 import { LinkTable } from '../../../drivers/linux/host-network/link-table.js';
-import type { Link } from '../../../drivers/linux/netlink/link.js';
 import { parseMulticastGroups } from '../../../drivers/linux/host-network/multicast.js';
 import { NeighborCache } from '../../../drivers/linux/host-network/neighbour-view.js';
-import { readRunDirectoryFiles, writeRunDirectoryFiles } from '../../../drivers/linux/storage/run-directory.js';
 import { isWritableSysctl } from '../../../drivers/linux/host-network/sysctl.js';
+import type { Link } from '../../../drivers/linux/netlink/link.js';
+import { readRunDirectoryFiles, writeRunDirectoryFiles } from '../../../drivers/linux/storage/run-directory.js';
+import type { Neighbour, Route } from '../../../src/core/input.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 const link = (ifindex: number, name: string, more: Partial<Link> = {}): Link => ({

@@ -1,8 +1,9 @@
 /** Tests the netlink worker thread on the real kernel, with a new network namespace for each test. */
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { asRoot, Namespace } from './inside.js';
 import type * as cases from './inside/netlink-worker-cases.js';
 import type { failoverDuringScan } from './inside/priority-loan.js';
-import { asRoot, Namespace } from './inside.js';
 
 const module = new URL('./inside/netlink-worker-cases.ts', import.meta.url);
 const foreignTables = new URL('./inside/foreign-tables.ts', import.meta.url);

@@ -1,4 +1,5 @@
 /** Tests that the gate has an owner only while batond runs, so that a ruleset that is saved afterward loads again. */
+
 import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
@@ -6,8 +7,8 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
-import type { FromWriter, ToWriter, WriterSetting } from './inside/gate-process.js';
 import { asRoot, isKernelBefore, Namespace } from './inside.js';
+import type { FromWriter, ToWriter, WriterSetting } from './inside/gate-process.js';
 import { NamespaceProcess } from './process.js';
 
 const WRITER = new URL('./inside/gate-process.ts', import.meta.url);

@@ -2,6 +2,7 @@
  * Runs a TypeScript or JavaScript program in a network namespace until it is killed. The program exchanges IPC messages
  * with the test.
  */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { compiledPathOf } from '../../kit/compiled.js';
 import type { Namespace } from './inside.js';

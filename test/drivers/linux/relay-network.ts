@@ -1,10 +1,11 @@
 /** Builds the network for the tests of relayed moves: a source node `a`, a destination node `b` and a client on one switch. */
+
 import { execFileSync, spawnSync } from 'node:child_process';
 import { expect } from 'vitest';
 import type { GateOutcome } from '../../../src/core/input.js';
 import type { ConnectionsCounted, DrainAction, GateRelay } from '../../../src/core/io/relay.js';
-import type { FromWriter, ToWriter, WriterSetting } from './inside/gate-process.js';
 import { Namespace } from './inside.js';
+import type { FromWriter, ToWriter, WriterSetting } from './inside/gate-process.js';
 import { NamespaceProcess } from './process.js';
 
 const WRITER = new URL('./inside/gate-process.ts', import.meta.url);

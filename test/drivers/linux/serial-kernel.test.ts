@@ -2,14 +2,15 @@
  * Tests serial lines between two pseudoterminals, connected as in the kernel lab. Root is not needed, because a
  * pseudoterminal belongs to its user.
  */
+
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { EmulatedSerialLine } from '../../../drivers/namespaces/serial-line.js';
 import { type SerialDeviceError, openSerialDevice } from '../../../drivers/linux/serial/device.js';
 import { SerialLine } from '../../../drivers/linux/serial/line.js';
 import type { SerialThreadEvent } from '../../../drivers/linux/serial/serial-port.js';
+import { EmulatedSerialLine } from '../../../drivers/namespaces/serial-line.js';
 import { encodeSerialFrame, SerialReader } from '../../../src/core/wire/serial.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { waitUntil } from '../../kit/wait.js';

@@ -2,12 +2,13 @@
  * In CI, test/simulation/scenarios-kernel.test.ts covers this feature.
  * @module-tag release
  */
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { NamespacesLab } from '../../../drivers/namespaces/lab.js';
 import { labDirectory } from '../../../drivers/namespaces/names.js';
 import { runUnchecked, runOrThrow } from '../../../drivers/namespaces/shell.js';
-import { parseFault, scenarioSchema, type Scenario } from '../../../drivers/scenario/scenario.js';
 import { isProgramInPath } from '../../../drivers/program.js';
+import { parseFault, scenarioSchema, type Scenario } from '../../../drivers/scenario/scenario.js';
 import { waitUntil } from '../../kit/wait.js';
 import { asRoot } from '../linux/inside.js';
 

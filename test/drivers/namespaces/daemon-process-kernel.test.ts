@@ -2,8 +2,8 @@ import { existsSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { NamespacesLab } from '../../../drivers/namespaces/lab.js';
 import { runUnchecked } from '../../../drivers/namespaces/shell.js';
-import { parseFault, scenarioSchema, type Scenario } from '../../../drivers/scenario/scenario.js';
 import { isProgramInPath } from '../../../drivers/program.js';
+import { parseFault, scenarioSchema, type Scenario } from '../../../drivers/scenario/scenario.js';
 import { asRoot } from '../linux/inside.js';
 
 const cannotRun = !asRoot || !existsSync(new URL('../../../dist/src/cli/commands', import.meta.url));

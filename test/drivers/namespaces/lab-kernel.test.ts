@@ -2,6 +2,7 @@
  * In CI, test/simulation/scenarios-kernel.test.ts covers this feature.
  * @module-tag release
  */
+
 import { readdirSync, existsSync } from 'node:fs';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { NamespacesLab } from '../../../drivers/namespaces/lab.js';

@@ -2,9 +2,9 @@ import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { planCabling } from '../../../drivers/namespaces/wiring.js';
 import { parseRoute } from '../../../drivers/route-text.js';
-import { listScenarios, loadScenario, scenarioPath } from '../../../src/simulation/load.js';
 import { parseFault, type Fault } from '../../../drivers/scenario/scenario.js';
 import { withinMsOf } from '../../../drivers/scenario/scenario.js';
+import { listScenarios, loadScenario, scenarioPath } from '../../../src/simulation/load.js';
 
 const names = listScenarios();
 const scenarios = names.map(loadScenario);

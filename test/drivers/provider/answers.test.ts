@@ -1,4 +1,5 @@
 /** Tests that the masking of secrets leaves a provider's answer intact. */
+
 import { expect, test } from 'vitest';
 import { runConfiguredCommand } from '../../../drivers/agent/run-once.js';
 import type { ProviderAddress } from '../../../src/config/model/provider-address.js';

@@ -1,4 +1,5 @@
 /** Runs the shipped provider commands with the real CLIs, against local APIs in a namespace that has no route out. */
+
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { CLEAN_ENVIRONMENT } from '../../../drivers/agent/runner.js';
@@ -9,11 +10,11 @@ import {
   type ProviderAnswer,
   type ProviderCommand,
 } from '../../../src/core/io/provider-command.js';
+import { ENGLISH } from '../../../src/render/wording/english.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { asRoot, Namespace } from '../linux/inside.js';
 import { FakeHetznerApi, HETZNER_TOKEN, UNKNOWN_SERVER } from './hetzner-api.js';
 import { findMoto } from './moto.js';
-import { ENGLISH } from '../../../src/render/wording/english.js';
 
 const AWS_SETTINGS = `AWS_ACCESS_KEY_ID=dummy\nAWS_SECRET_ACCESS_KEY="dummy"\nAWS_DEFAULT_REGION=eu-central-1\nAWS_EC2_METADATA_DISABLED=true\n`;
 /** An EC2 API with the interfaces eni-1 and eni-2, one secondary address, and an empty route table. */

@@ -2,6 +2,7 @@
  * An imitation of the part of the Hetzner Cloud API that moves floating IPs. It runs in the test's process, and a relay
  * offers it on a TCP port inside a network namespace.
  */
+
 import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage } from 'node:http';

@@ -1,4 +1,5 @@
 /** Finds moto, an imitation of the AWS API, or installs it from conda-forge. */
+
 import { join } from 'node:path';
 import { findCondaPrograms } from '../../kit/conda.js';
 

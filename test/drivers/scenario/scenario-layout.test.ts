@@ -1,7 +1,8 @@
 /** Tests the topology of a scenario as HTML reports draw it. */
+
 import { expect, it } from 'vitest';
-import { loadScenario } from '../../../src/simulation/load.js';
 import { describeScenarioLayout } from '../../../drivers/scenario/scenario-layout.js';
+import { loadScenario } from '../../../src/simulation/load.js';
 
 it('the report topology includes whatever an incomplete configuration defines', () => {
   const scenario = loadScenario('cable-pulled');

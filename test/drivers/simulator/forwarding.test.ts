@@ -1,8 +1,9 @@
 /** Tests how a simulated host forwards the packets of other hosts. */
+
 import { expect, test } from 'vitest';
+import { Host } from '../../../drivers/simulator/host/host.js';
 import { addAddress } from '../../../drivers/simulator/kernel/addresses.js';
 import { Bridge } from '../../../drivers/simulator/network/bridge.js';
-import { Host } from '../../../drivers/simulator/host/host.js';
 import { SimulationEnvironment } from '../../../drivers/simulator/wire.js';
 
 test('a packet in a routing loop is forwarded a limited number of times', () => {

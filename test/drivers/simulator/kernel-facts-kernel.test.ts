@@ -1,22 +1,23 @@
 /** Runs the table of kernel behaviors on the simulated kernel and, as root, on the running kernel. */
+
 import { execFileSync, spawnSync } from 'node:child_process';
 import { afterAll, describe, expect, test } from 'vitest';
+import { parseRoute, formatRoute } from '../../../drivers/route-text.js';
+import { Host } from '../../../drivers/simulator/host/host.js';
 import {
   addAddress,
   deleteAddress,
   setNicAdminDown,
   setNicAdminUp,
 } from '../../../drivers/simulator/kernel/addresses.js';
-import { Bridge } from '../../../drivers/simulator/network/bridge.js';
-import { Host } from '../../../drivers/simulator/host/host.js';
 import type { Errno } from '../../../drivers/simulator/kernel/routes.js';
+import { Bridge } from '../../../drivers/simulator/network/bridge.js';
 import { SimulationEnvironment } from '../../../drivers/simulator/wire.js';
-import { parseRoute, formatRoute } from '../../../drivers/route-text.js';
 import type { Route } from '../../../src/core/input.js';
 import { isLinkLocal } from '../../../src/core/wire/ip.js';
 import { addNamespace, deleteNamespace } from '../../kit/namespace.js';
-import { KERNEL_BEHAVIORS, type KernelBehavior } from './kernel-facts.js';
 import { asRoot, isKernelBefore } from '../linux/inside.js';
+import { KERNEL_BEHAVIORS, type KernelBehavior } from './kernel-facts.js';
 
 interface Outcome {
   /** Each operation, followed by its errno if it failed, in the notation of the table. */

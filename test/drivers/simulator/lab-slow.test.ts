@@ -1,9 +1,10 @@
 /** Tests complete scenario runs in the simulator. */
+
 import { describe, expect, test } from 'vitest';
-import { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { runScenario } from '../../../src/simulation/scenario-run.js';
-import { parseScenario } from '../../../src/simulation/load.js';
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
+import { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { parseScenario } from '../../../src/simulation/load.js';
+import { runScenario } from '../../../src/simulation/scenario-run.js';
 import { startLab } from '../../kit/simulator.js';
 
 const TEXT = `

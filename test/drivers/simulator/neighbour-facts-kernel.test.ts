@@ -2,12 +2,13 @@
  * Tests how announcements affect a neighbor cache. The same frames are sent to the simulated kernel and, as root, to
  * the running kernel.
  */
+
 import { execFileSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { addAddress } from '../../../drivers/simulator/kernel/addresses.js';
-import { Bridge } from '../../../drivers/simulator/network/bridge.js';
 import { Host } from '../../../drivers/simulator/host/host.js';
+import { addAddress } from '../../../drivers/simulator/kernel/addresses.js';
 import { NUD } from '../../../drivers/simulator/kernel/neighbours.js';
+import { Bridge } from '../../../drivers/simulator/network/bridge.js';
 import { SimulationEnvironment } from '../../../drivers/simulator/wire.js';
 import {
   arpProbe,

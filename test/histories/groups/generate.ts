@@ -1,4 +1,5 @@
 /** Generates the group history of a seed. All its times are whole seconds. */
+
 import { Random } from '../../../drivers/simulator/random.js';
 import type { Ms } from '../../../src/core/base/time.js';
 import type { Period } from '../../../src/simulation/downtime/periods.js';

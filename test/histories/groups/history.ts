@@ -1,4 +1,5 @@
 /** Defines a history of a group of packages (`dependsOn`), in which programs fail and an operator gives commands. */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import type { Period } from '../../../src/simulation/downtime/periods.js';
 

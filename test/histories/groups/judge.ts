@@ -1,4 +1,5 @@
 /** Decides whether one contender serves the clients of a group clearly worse than another. */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import { totalLength } from '../../../src/simulation/downtime/downtime.js';
 import { uncovered } from '../../../src/simulation/downtime/periods.js';

@@ -2,6 +2,7 @@
  * Plays a group history in the simulator. A warm-up and a crash loop depend on how long a program has run, which a scenario
  * cannot express, so this file injects the faults itself.
  */
+
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Ms } from '../../../src/core/base/time.js';

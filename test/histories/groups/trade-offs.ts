@@ -1,4 +1,5 @@
 /** Lists the prices of the rule for groups. Each is recognized from the history and from the times at which the programs ran. */
+
 import type { Ms } from '../../../src/core/base/time.js';
 import { clip, type Period } from '../../../src/simulation/downtime/periods.js';
 import type { TradeOff } from '../trade-offs.js';

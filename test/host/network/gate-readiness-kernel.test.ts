@@ -1,4 +1,5 @@
 /** Tests how `baton check --host` tries the gate's rules on the running kernel. */
+
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

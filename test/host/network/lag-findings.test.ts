@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { parseCluster } from '../../../src/config/parse.js';
-import { checkHostInterfaces } from '../../../src/host/host-findings.js';
-import { parseHostNics } from '../../../src/host/host.js';
 import { diagnoseSteering } from '../../../src/cli/doctor/bonds.js';
 import { addNodeToConfig, draftNewConfig } from '../../../src/cli/setup/draft.js';
 import { surveyHostNetworks } from '../../../src/cli/setup/survey.js';
+import { parseCluster } from '../../../src/config/parse.js';
 import { findConfigWarnings } from '../../../src/config/rules/warnings.js';
+import { checkHostInterfaces } from '../../../src/host/host-findings.js';
+import { parseHostNics } from '../../../src/host/host.js';
 
 type IpJson = Record<string, unknown>;
 

@@ -1,4 +1,5 @@
 /** Tests the detection of virtual IPs in the files of Debian's four network configuration tools. */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { beforeEach, expect, test } from 'vitest';

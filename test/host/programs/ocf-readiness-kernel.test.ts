@@ -1,13 +1,14 @@
 /** How `check --host` judges the real agents of Debian's resource-agents package, and agents derived from the sample. */
+
 import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { describe, expect, test } from 'vitest';
 import { parseMetadata } from '../../../drivers/agent/metadata.js';
 import type { Package, PackageProgram } from '../../../src/config/cluster.js';
 import { parseCluster } from '../../../src/config/parse.js';
+import { programsInStartOrder } from '../../../src/core/placement/programs.js';
 import { checkOcfAgentCompatibility } from '../../../src/host/programs/ocf-compatibility.js';
 import { checkOcfResource, checkOcfTimeouts } from '../../../src/host/programs/ocf-readiness.js';
-import { programsInStartOrder } from '../../../src/core/placement/programs.js';
 import { ocfAgentResource, storageConfigText } from '../../config/storage-file.js';
 import { asRoot } from '../../drivers/linux/inside.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';

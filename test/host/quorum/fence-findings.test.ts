@@ -1,10 +1,11 @@
 /** Compares the metadata of fence agents with what the configuration file asks of them. No agent is run here. */
+
 import { describe, expect, test } from 'vitest';
 import type { AgentMetadata, AgentParameter } from '../../../drivers/agent/metadata.js';
 import type { Cluster, FenceAgent } from '../../../src/config/cluster.js';
+import { fenceAgentTimeoutMs } from '../../../src/core/membership/fencing/fence-agent.js';
 import { checkFenceAgent, checkFenceChainsFullyIsolate } from '../../../src/host/quorum/fence-findings.js';
 import { fenceAgentTraits } from '../../../src/host/quorum/fence-traits.js';
-import { fenceAgentTimeoutMs } from '../../../src/core/membership/fencing/fence-agent.js';
 
 const parameter = (name: string, preset?: string, change: Partial<AgentParameter> = {}): AgentParameter => ({
   name,

@@ -1,4 +1,5 @@
 /** A client behind the gateway pair, which watches its default route and never reconnects its two downloads. */
+
 import assert from 'node:assert/strict';
 import { statSync } from 'node:fs';
 import { join } from 'node:path';

@@ -4,6 +4,7 @@
  *
  * Proves: docs/recipes/nat-gateway.md
  */
+
 import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { hasSystemd } from '../../daemon/systemd.js';

@@ -1,4 +1,5 @@
 /** The servers of the gateway recipe: fresh Debian 12 systems on this host's kernel, or in a guest on Debian's own. */
+
 import { execFileSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -3,6 +3,7 @@
  *
  *     pc, switch ── lan ── eth0 [alpha, beta] eth1 ── wan ── provider, which also has the addresses in `INTERNET`
  */
+
 import { BackgroundProcess } from '../../../drivers/namespaces/shell.js';
 import { parseSection } from '../../deb/quick-start-text.js';
 import { Namespace } from '../../drivers/linux/inside.js';

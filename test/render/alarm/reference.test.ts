@@ -1,9 +1,10 @@
 /** Keeps the reference page of alarms in step with the code. To regenerate alarms.md, run this file with `--update`. */
-import { DOCTOR_HINT } from '../../../src/render/alarm/entry.js';
+
 import { readFileSync } from 'node:fs';
 import { posix } from 'node:path';
 import { expect, test } from 'vitest';
 import { ALARM_GROUPS, CATALOG } from '../../../src/render/alarm/catalog.js';
+import { DOCTOR_HINT } from '../../../src/render/alarm/entry.js';
 import type { AlarmEntry } from '../../../src/render/alarm/entry.js';
 
 const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');

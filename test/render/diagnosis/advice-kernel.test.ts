@@ -1,4 +1,5 @@
 /** Pastes the first command that `baton status` prints into a shell, and checks with a real client that service returns. */
+
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { runUnchecked } from '../../../drivers/namespaces/shell.js';
 import { batonExecutablePath } from '../../../src/config/version.js';

@@ -1,4 +1,5 @@
 /** Tests the status of a pair that has three interfaces on each node, one of them for a direct heartbeat cable. */
+
 import { expect, test } from 'vitest';
 import { statusText } from '../../../src/cli/output/status-text.js';
 import type { DaemonStatus } from '../../../src/core/reporting/daemon-status.js';
@@ -6,8 +7,8 @@ import type { NodeStatus } from '../../../src/core/status.js';
 import { diagnose } from '../../../src/render/diagnosis/diagnose.js';
 import { noColors } from '../../../src/render/text/colors.js';
 import { consoleScenario, numberedPackageConfig } from '../../companion/console/network.js';
-import { takeSteps } from './outages.js';
 import { startLab } from '../../kit/simulator.js';
+import { takeSteps } from './outages.js';
 
 const NODES = ['alpha', 'beta'];
 const CUT = ['cut alpha.hb0', 'cut beta.hb0'];

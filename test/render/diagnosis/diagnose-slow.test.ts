@@ -1,4 +1,5 @@
 /** Tests the diagnosis on simulated clusters. advice-kernel.test.ts repeats the outages with real daemons. */
+
 import { expect, test } from 'vitest';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { checkText, problemsText } from '../../../src/cli/output/problem-text.js';
@@ -6,6 +7,7 @@ import { describeAlarms } from '../../../src/render/alarm/describe.js';
 import { diagnose, factsOf, type Problem } from '../../../src/render/diagnosis/diagnose.js';
 import { noColors } from '../../../src/render/text/colors.js';
 import { numberedPackageConfig } from '../../companion/console/network.js';
+import { startLab } from '../../kit/simulator.js';
 import {
   ADDRESS,
   expectAdvice,
@@ -16,7 +18,6 @@ import {
   takeSteps,
   WITH_PROGRAM,
 } from './outages.js';
-import { startLab } from '../../kit/simulator.js';
 
 async function labAfter(steps: string[], web?: object, others?: object): Promise<SimulatorLab> {
   const lab = await startLab(outageScenario(web, others));

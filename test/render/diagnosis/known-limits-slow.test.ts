@@ -1,4 +1,5 @@
 /** In these scenarios baton leaves an outage to the operator, whose command ends it. The status must name that command. */
+
 import { expect, test } from 'vitest';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { diagnose } from '../../../src/render/diagnosis/diagnose.js';

@@ -1,4 +1,5 @@
 /** Tests what a link monitor says about faults that belong to no single interface. */
+
 import { expect, test } from 'vitest';
 import { mergeSilentNodes } from '../../../src/cli/output/silent-nodes.js';
 import { verdictWithoutProblems } from '../../../src/cli/output/verdict-text.js';

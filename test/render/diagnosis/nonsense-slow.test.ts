@@ -1,6 +1,7 @@
 /**
  * Tests that nothing reads baton's own sentences: the same faults lead to the same decisions and advice if all of them are nonsense.
  */
+
 import { afterEach, expect, test, vi } from 'vitest';
 import type { NodeStatus } from '../../../src/core/status.js';
 import { describeAlarms } from '../../../src/render/alarm/describe.js';
@@ -8,8 +9,8 @@ import { serviceStates } from '../../../src/render/alarm/service-state.js';
 import { diagnose, factsOf } from '../../../src/render/diagnosis/diagnose.js';
 import { ENGLISH } from '../../../src/render/wording/english.js';
 import { numberedPackageConfig } from '../../companion/console/network.js';
-import { NODES, OUTAGES, outageScenario, takeSteps, WITH_PROGRAM, type Outage } from './outages.js';
 import { startLab } from '../../kit/simulator.js';
+import { NODES, OUTAGES, outageScenario, takeSteps, WITH_PROGRAM, type Outage } from './outages.js';
 
 type Case = Pick<Outage, 'title' | 'steps' | 'web'> & { others?: object };
 

@@ -1,4 +1,5 @@
 /** Outages of the package web, with what `baton status` must say about each. They run in the simulator and on the kernel. */
+
 import { expect } from 'vitest';
 import type { NamespacesLab } from '../../../drivers/namespaces/lab.js';
 import { parseFault, type Scenario } from '../../../drivers/scenario/scenario.js';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { decisionText } from '../../../src/render/text/events-text.js';
-import { noColors } from '../../../src/render/text/colors.js';
 import type { DecisionExplanation } from '../../../src/core/status.js';
+import { noColors } from '../../../src/render/text/colors.js';
+import { decisionText } from '../../../src/render/text/events-text.js';
 
 function linesOf(
   text: string,

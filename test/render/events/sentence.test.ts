@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { eventSentence, type LoggedEvent } from '../../../src/render/events/sentence.js';
 import type { JournalEvent } from '../../../src/core/event-catalog.js';
+import { eventSentence, type LoggedEvent } from '../../../src/render/events/sentence.js';
 
 test.each<[LoggedEvent, string]>([
   [

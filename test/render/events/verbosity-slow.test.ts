@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { parseFault } from '../../../drivers/scenario/fault.js';
 import type { NodeStatus } from '../../../src/core/status.js';
 import { isDecisionShown, statesItsCause } from '../../../src/render/events/decision.js';
 import { eventSentence, type LoggedEvent } from '../../../src/render/events/sentence.js';
@@ -6,7 +7,6 @@ import { isDetailEvent } from '../../../src/render/events/verbosity.js';
 import { noColors } from '../../../src/render/text/colors.js';
 import { decisionText } from '../../../src/render/text/events-text.js';
 import { loadScenario } from '../../../src/simulation/load.js';
-import { parseFault } from '../../../drivers/scenario/fault.js';
 import { startLab } from '../../kit/simulator.js';
 
 /** Returns what the node logs and decides in the 3 s after the fault. */

@@ -1,4 +1,5 @@
 /** Checks that untrusted text remains plain text wherever it is inserted. */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { escapeText, markup, trustedMarkup } from '../../../src/render/html/markup.js';

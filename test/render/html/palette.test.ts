@@ -2,6 +2,7 @@
  * Checks that text and borders are legible in both color schemes, according to WCAG 2.2 criteria 1.4.3 (4.5 to 1) and
  * 1.4.11 (3 to 1).
  */
+
 import { describe, expect, it } from 'vitest';
 import { DARK_SCHEME, LIGHT_SCHEME, colorNameForNode, type ColorScheme } from '../../../src/render/html/palette.js';
 

@@ -2,9 +2,9 @@ import { expect, test } from 'vitest';
 import type { LinkFaultStatus, LinkQualityStatus } from '../../../src/core/reporting/link-status.js';
 import { noColors } from '../../../src/render/text/colors.js';
 import { connectivityByNetwork, hasFault, linksByNic } from '../../../src/render/text/connectivity.js';
+import { faultSentence } from '../../../src/render/text/fault-text.js';
 import { formatLoss } from '../../../src/render/text/link-words.js';
 import { linksText } from '../../../src/render/text/links-text.js';
-import { faultSentence } from '../../../src/render/text/fault-text.js';
 import { connectivityMatrixText, connectivityText } from '../../../src/render/text/matrix-text.js';
 import { cleanPaths, daemonWithQuality, LOSSY } from './lossy-status.js';
 

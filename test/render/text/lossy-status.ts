@@ -1,4 +1,5 @@
 /** The status of a two-node cluster in which alpha/eth0 loses 5% of the frames that it sends. */
+
 import type { DaemonStatus } from '../../../src/core/reporting/daemon-status.js';
 import type { LinkDetails, LinkQualityStatus, PathQualityStatus } from '../../../src/core/reporting/link-status.js';
 import type { NicStatus } from '../../../src/core/status.js';

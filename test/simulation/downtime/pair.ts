@@ -1,4 +1,5 @@
 /** A pair of servers whose clients use port 443, for the tests of downtime. */
+
 import { scenarioFor } from '../own-cluster/fixture.js';
 
 const ADDRESS = '{ address: 10.77.0.100, net: public }';

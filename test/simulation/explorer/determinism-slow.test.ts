@@ -5,6 +5,7 @@
  * In CI, test/simulation/explorer/exploration-slow.test.ts covers this feature.
  * @module-tag release
  */
+
 import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,13 +1,14 @@
 /** Checks that the explorer generates valid scenarios, and that a seed reproduces the same run, also as a scenario file. */
+
 import { describe, expect, test } from 'vitest';
+import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { runScenario } from '../../../src/simulation/scenario-run.js';
 import { exploreSeed } from '../../../src/simulation/explorer/exploration.js';
-import { generateSchedule } from '../../../src/simulation/explorer/schedule.js';
 import { toScenario, formatScenarioYaml } from '../../../src/simulation/explorer/recorded-scenario.js';
+import { generateSchedule } from '../../../src/simulation/explorer/schedule.js';
 import { generateCluster } from '../../../src/simulation/explorer/topology.js';
 import { parseScenario } from '../../../src/simulation/load.js';
-import { parseFault } from '../../../drivers/scenario/scenario.js';
+import { runScenario } from '../../../src/simulation/scenario-run.js';
 
 describe('what a seed generates', () => {
   test('generated faults parse and are scheduled before the end of the run', () => {

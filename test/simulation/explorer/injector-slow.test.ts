@@ -4,12 +4,13 @@
  * In CI, test/simulation/explorer/seeds-slow.test.ts covers this feature.
  * @module-tag release
  */
+
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { NodePlaceholderAssignment } from '../../../src/simulation/explorer/role-assignment.js';
 import { ANY_RUNNING_NODE } from '../../../src/simulation/explorer/fault-kinds.js';
 import { FaultInjector } from '../../../src/simulation/explorer/injector.js';
+import { NodePlaceholderAssignment } from '../../../src/simulation/explorer/role-assignment.js';
 import { generateCluster, type GeneratedCluster } from '../../../src/simulation/explorer/topology.js';
 import { buildLab } from '../../kit/simulator.js';
 

@@ -1,9 +1,10 @@
 /** Tests which losses the explorer may inject while the remaining nodes can still recover without an operator. */
+
 import { describe, expect, it, test } from 'vitest';
+import { parseFault } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { buildClusterFromSpec, type StrategyClusterSpec } from '../../../src/simulation/explorer/aim/fixture.js';
 import { isSafeToInjectDiskLoss, wouldSurvivorsLoseMajority } from '../../../src/simulation/explorer/losses.js';
-import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { buildLab } from '../../kit/simulator.js';
 
 const FOUR = ['alpha', 'beta', 'delta', 'gamma'];

@@ -4,6 +4,7 @@
  * In CI, test/core/many-packages-slow.test.ts covers this feature.
  * @module-tag release
  */
+
 import { expect, onTestFinished, test } from 'vitest';
 import { batchIntervalMs } from '../../../src/core/base/batching.js';
 import { Node } from '../../../src/core/node.js';

@@ -4,16 +4,17 @@
  * In CI, test/simulation/explorer/seeds-slow.test.ts covers this feature.
  * @module-tag release
  */
+
 import { describe, expect, it } from 'vitest';
 import { Random } from '../../../drivers/simulator/random.js';
-import { STRATEGIES } from '../../../src/simulation/explorer/strategy-registry.js';
 import type { Injection } from '../../../src/simulation/explorer/injection.js';
+import { generateNetworkNoise, endToEndLossFault } from '../../../src/simulation/explorer/network-noise.js';
+import { STRATEGIES } from '../../../src/simulation/explorer/strategy-registry.js';
 import {
   generateCluster,
   parseScenarioConfigs,
   type GeneratedCluster,
 } from '../../../src/simulation/explorer/topology.js';
-import { generateNetworkNoise, endToEndLossFault } from '../../../src/simulation/explorer/network-noise.js';
 
 /** Returns the probability that a frame is lost across `cables` cables, or null if the fault is not packet loss. */
 function lostOf(fault: string | undefined, cables: number): number | null {

@@ -1,11 +1,12 @@
 /** Tests the end of a generated scenario, where simulated operators repair what only an operator can. */
+
 import { describe, expect, it } from 'vitest';
+import type { Injection } from '../../../src/simulation/explorer/injection.js';
 import {
   MANUAL_RECOVERY_AT_MS,
   finishKeyRotationSteps,
   primaryNicFailbackCommands,
 } from '../../../src/simulation/explorer/recovery.js';
-import type { Injection } from '../../../src/simulation/explorer/injection.js';
 import { generateSchedule, type InjectionSchedule } from '../../../src/simulation/explorer/schedule.js';
 import { generateCluster, type GeneratedCluster } from '../../../src/simulation/explorer/topology.js';
 

@@ -1,4 +1,5 @@
 /** Some seeds keep every invariant. `BATON_REPEAT` multiplies their number, and `npm run explore:night` runs without end. */
+
 import { availableParallelism } from 'node:os';
 import { afterAll, expect, test } from 'vitest';
 import { MutantBuilder } from '../../mutants/build.js';

@@ -1,14 +1,15 @@
 /** Checks that a failing run is shrunk, and that the resulting scenario file violates the same invariant. */
+
 import { expect, test } from 'vitest';
-import { reproduceViolation, shrinkScenario } from '../../../src/simulation/explorer/shrink.js';
+import { scenarioSchema } from '../../../drivers/scenario/scenario.js';
 import {
   formatScenarioYaml,
   type RecordedStep,
   type RecordedScenario,
 } from '../../../src/simulation/explorer/recorded-scenario.js';
-import { parseScenario } from '../../../src/simulation/load.js';
 import { withoutPackage, withoutPrivateNets } from '../../../src/simulation/explorer/shrink-cluster.js';
-import { scenarioSchema } from '../../../drivers/scenario/scenario.js';
+import { reproduceViolation, shrinkScenario } from '../../../src/simulation/explorer/shrink.js';
+import { parseScenario } from '../../../src/simulation/load.js';
 
 const NODES = ['alpha', 'beta', 'gamma', 'delta'];
 

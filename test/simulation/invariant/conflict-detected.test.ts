@@ -1,8 +1,9 @@
 /** Tests invariant S9: baton must notice another host that uses one of its addresses. */
+
 import { expect, it } from 'vitest';
+import { parseFault } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { ConflictDetectedInvariant } from '../../../src/simulation/invariant/conflict-detected.js';
-import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { fakeAddress, FakeFacts, eventFrom } from './fake-facts.js';
 
 const FLOATING = '10.77.0.100';

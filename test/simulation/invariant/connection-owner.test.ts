@@ -1,4 +1,5 @@
 /** Tests what invariant S19 lets a draining node send. */
+
 import { describe, expect, it } from 'vitest';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Packet } from '../../../drivers/simulator/wire.js';

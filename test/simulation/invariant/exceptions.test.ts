@@ -2,14 +2,15 @@
  * Tests the exceptions to invariant S1 as they apply to S8 and S9. Each one must allow what it is meant to, and nothing
  * more.
  */
+
 import { describe, expect, it } from 'vitest';
+import type { MacLocationInterval } from '../../../drivers/lab.js';
+import type { Node } from '../../../src/core/node.js';
+import { gratuitousArpRequest } from '../../../src/core/wire/arp.js';
 import { MonotonicEpochInvariant } from '../../../src/simulation/invariant/epochs-rise.js';
 import { OwnerAnnouncesLastInvariant } from '../../../src/simulation/invariant/last-announcement.js';
 import { NoFalseFailoverInvariant } from '../../../src/simulation/invariant/no-false-move.js';
 import { MacOnOnePortInvariant } from '../../../src/simulation/invariant/one-port.js';
-import type { MacLocationInterval } from '../../../drivers/lab.js';
-import type { Node } from '../../../src/core/node.js';
-import { gratuitousArpRequest } from '../../../src/core/wire/arp.js';
 import { fakeAddress, FakeFacts, eventFrom } from './fake-facts.js';
 
 const FLOATING = '10.77.0.100';

@@ -1,7 +1,13 @@
 /** The configuration of a hand-built world for testing the invariant checkers. */
+
 import { parseRoute } from '../../../drivers/route-text.js';
 import type { Cluster } from '../../../src/config/cluster.js';
 import { parseCluster } from '../../../src/config/parse.js';
+import type { Ms } from '../../../src/core/base/time.js';
+import type { Address, Input, Route } from '../../../src/core/input.js';
+import { Node } from '../../../src/core/node.js';
+import type { JournalEntry } from '../../../src/core/status.js';
+import { ENGLISH } from '../../../src/render/wording/english.js';
 import type {
   ClusterFacts,
   ActualHostState,
@@ -9,12 +15,7 @@ import type {
   ActualNicState,
   NodeEvent,
 } from '../../../src/simulation/invariant/invariant.js';
-import type { Ms } from '../../../src/core/base/time.js';
-import type { Address, Input, Route } from '../../../src/core/input.js';
-import { Node } from '../../../src/core/node.js';
-import type { JournalEntry } from '../../../src/core/status.js';
 import { KEY_ID, throwingCipher } from '../../no-cipher.js';
-import { ENGLISH } from '../../../src/render/wording/english.js';
 
 const FILE = `
 cluster: shop

@@ -1,4 +1,5 @@
 /** Tests the final check of invariant S7. The host is damaged by hand, so no daemon runs. */
+
 import { describe, expect, it } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import type { Host } from '../../../drivers/simulator/host/host.js';

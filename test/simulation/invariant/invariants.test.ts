@@ -1,18 +1,19 @@
 /** Checks that each invariant checker detects the violation that it is meant for, and accepts what is allowed. */
+
 import { describe, expect, it } from 'vitest';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { KernelNetworkChange } from '../../../src/core/action.js';
+import type { Input } from '../../../src/core/input.js';
+import { BATON_ADDRESS_PROTOCOL } from '../../../src/core/takeover/nic-config/identity.js';
 import { MatchingConfigInvariant } from '../../../src/simulation/invariant/config-guard.js';
 import { FailoverBackOffInvariant } from '../../../src/simulation/invariant/damped-failover.js';
-import { HealthyTargetInvariant } from '../../../src/simulation/invariant/healthy-target.js';
 import { UnownedStateUntouchedInvariant } from '../../../src/simulation/invariant/foreign-state.js';
-import { NoQuorumNoServiceInvariant } from '../../../src/simulation/invariant/no-quorum-no-service.js';
+import { HealthyTargetInvariant } from '../../../src/simulation/invariant/healthy-target.js';
 import { NoFlappingInvariant } from '../../../src/simulation/invariant/no-flapping.js';
+import { NoQuorumNoServiceInvariant } from '../../../src/simulation/invariant/no-quorum-no-service.js';
 import { PlannedMoveInvariant } from '../../../src/simulation/invariant/planned-move.js';
 import { RoutesPreservedInvariant } from '../../../src/simulation/invariant/routes-kept.js';
 import { StationaryAddressInvariant } from '../../../src/simulation/invariant/stationary-stays.js';
-import type { Input } from '../../../src/core/input.js';
-import { BATON_ADDRESS_PROTOCOL } from '../../../src/core/takeover/nic-config/identity.js';
 import { makeClusterState, webPlacedOn, makeVersion } from '../../core/membership/bench.js';
 import { fakeAddress, FakeFacts, createStateMachine, startedInput, eventFrom } from './fake-facts.js';
 

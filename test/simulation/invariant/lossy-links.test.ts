@@ -1,4 +1,5 @@
 /** Tests which faults excuse a blamed interface (S26), and which oblige baton to leave one (L13). */
+
 import { describe, expect, it } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';

@@ -1,4 +1,5 @@
 /** Tests which real parts S26 finds at the place that baton names. */
+
 import { expect, it } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/fault.js';
 import type { FaultPlace } from '../../../src/core/reporting/link-status.js';

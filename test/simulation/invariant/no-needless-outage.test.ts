@@ -1,4 +1,5 @@
 /** Tests which outages invariant S25 excuses. The outage is made by hand, so no daemon runs. */
+
 import { describe, expect, it } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { FenceDevice } from '../../../drivers/simulator/fencing/fence-device.js';

@@ -2,12 +2,13 @@
  * Tests the invariants for a single daemon run: how it handles bad input (S5) and the state that the previous run left
  * (S13).
  */
+
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../../src/core/action.js';
+import type { Input } from '../../../src/core/input.js';
+import { macvlanName } from '../../../src/core/wire/macvlan.js';
 import { HitlessRestartInvariant } from '../../../src/simulation/invariant/hitless-restart.js';
 import { InvalidInputIgnoredInvariant } from '../../../src/simulation/invariant/inert-input.js';
-import { macvlanName } from '../../../src/core/wire/macvlan.js';
-import type { Input } from '../../../src/core/input.js';
 import { fakeAddress, FakeFacts, createStateMachine, startedInput, eventFrom } from './fake-facts.js';
 
 const FLOATING = '10.77.0.100';

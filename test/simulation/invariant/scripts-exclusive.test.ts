@@ -2,6 +2,7 @@
  * Checks that invariant S11 detects two active nodes for a package and two agents for one node, and accepts what is
  * allowed.
  */
+
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../../src/core/action.js';
 import { OneScriptAtATimeInvariant } from '../../../src/simulation/invariant/scripts-exclusive.js';

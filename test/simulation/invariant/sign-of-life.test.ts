@@ -1,4 +1,5 @@
 /** Tests invariant S1 with `quorum: none`: two nodes that can reach each other must not both serve. */
+
 import { expect, it } from 'vitest';
 import type { Action } from '../../../src/core/action.js';
 import { SplitBrainResolvesInvariant } from '../../../src/simulation/invariant/sign-of-life.js';

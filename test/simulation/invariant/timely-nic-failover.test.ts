@@ -1,8 +1,9 @@
 /** Tests invariant L2: a network stays on a dead NIC only as long as there is a reason. */
+
 import { expect, it } from 'vitest';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { TimelyNicFailoverInvariant } from '../../../src/simulation/invariant/timely-nic-failover.js';
 import type { TakeoverState } from '../../../src/core/takeover/state.js';
+import { TimelyNicFailoverInvariant } from '../../../src/simulation/invariant/timely-nic-failover.js';
 import { FakeFacts, createStateMachine } from './fake-facts.js';
 
 const LEFT = ['L2: alpha left network public on eth0, which has no carrier, although a standby interface has one'];

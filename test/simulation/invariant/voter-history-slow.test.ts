@@ -1,4 +1,5 @@
 /** Tests which nodes must recover without an operator after a history of faults and commands. */
+
 import { expect, test } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { buildClusterFromSpec, type StrategyClusterSpec } from '../../../src/simulation/explorer/aim/fixture.js';

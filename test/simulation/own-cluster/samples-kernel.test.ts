@@ -4,6 +4,7 @@
  * In CI, test/simulation/own-cluster/host-kernel.test.ts covers this feature.
  * @module-tag release
  */
+
 import { expect, onTestFinished, test } from 'vitest';
 import { kernelLabUnavailableReason } from '../../../drivers/namespaces/prerequisites.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';

@@ -1,4 +1,5 @@
 /** Tests servers whose networks are VLANs on a bond, in scenarios, what-if and audits. */
+
 import { expect, test } from 'vitest';
 import { kernelLabUnavailableReason } from '../../../drivers/namespaces/prerequisites.js';
 import { parseFault } from '../../../drivers/scenario/fault.js';
@@ -10,8 +11,8 @@ import { buildSimulationModel } from '../../../src/simulation/what-if/model.js';
 import { predictFaultImpact } from '../../../src/simulation/what-if/prediction.js';
 import { faultsToReproduce } from '../../../src/simulation/what-if/reproduce-state.js';
 import { whatIfInputFromConfig, whatIfInputFromStatus } from '../../../src/simulation/what-if/situation.js';
-import { PAIR, scenarioFor } from './fixture.js';
 import { buildLab } from '../../kit/simulator.js';
+import { PAIR, scenarioFor } from './fixture.js';
 
 const FILE = PAIR.replaceAll('eno1.20', 'bond0.10').replaceAll('eno2', 'bond0.20');
 

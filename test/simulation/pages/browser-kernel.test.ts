@@ -2,17 +2,18 @@
  * Opens HTML reports in Debian's chromium and checks for console errors, network requests, readable text, overflow and
  * axe violations. The tests are skipped if the package chromium is not installed.
  */
+
 import { accessSync, constants, readFileSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { delimiter, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { renderScenarioReport } from '../../../src/simulation/pages/scenario-page.js';
 import { renderReplayReport } from '../../../src/simulation/pages/replay-page.js';
+import { renderScenarioReport } from '../../../src/simulation/pages/scenario-page.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
-import { sampleRunReport, HOSTILE_HTML } from './sample-run-report.js';
 import { sampleReplayReport } from './sample-replay-report.js';
+import { sampleRunReport, HOSTILE_HTML } from './sample-run-report.js';
 
 const program = (process.env['PATH'] ?? '')
   .split(delimiter)

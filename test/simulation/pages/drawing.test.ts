@@ -1,11 +1,12 @@
 /** Tests the time axis, the flags and the topology layout. */
+
 import { describe, expect, it } from 'vitest';
+import { describeScenarioLayout } from '../../../drivers/scenario/scenario-layout.js';
 import { renderChart, truncateToWidth, PLOT_WIDTH_PX } from '../../../src/render/charts/chart.js';
 import { formatDurationLabel, formatScenarioTime } from '../../../src/render/charts/format-time.js';
 import { assignNonOverlappingMarkerRows, timeAxis } from '../../../src/render/charts/time-axis.js';
 import { wideLayout, type Box } from '../../../src/render/charts/topology-layout.js';
 import { listScenarios, loadScenario } from '../../../src/simulation/load.js';
-import { describeScenarioLayout } from '../../../drivers/scenario/scenario-layout.js';
 
 describe('axis', () => {
   it('the time axis maps its ends to the edges and clamps values beyond them', () => {

@@ -1,14 +1,15 @@
 /** Tests how events and injected faults are converted to the rows of a timeline. */
+
 import { describe, expect, it } from 'vitest';
 import type { JournalEvent } from '../../../src/core/event-catalog.js';
+import { LaneSegmentBuilder, type LaneGroup, type LaneSegment } from '../../../src/render/charts/lane.js';
 import type { NodeLogEntry } from '../../../src/render/charts/node-history.js';
+import { buildNodeLaneGroup } from '../../../src/render/charts/node-lanes.js';
+import type { ScenarioLayout, ScenarioLayoutNic } from '../../../src/render/charts/site-layout.js';
+import { colorNameForNode } from '../../../src/render/html/palette.js';
 import { findDaemonDowntimePeriods } from '../../../src/simulation/pages/absence.js';
 import { coordinatorLane, ownerLanes, outageLanes, votersLane } from '../../../src/simulation/pages/cluster-lanes.js';
-import { LaneSegmentBuilder, type LaneGroup, type LaneSegment } from '../../../src/render/charts/lane.js';
-import { buildNodeLaneGroup } from '../../../src/render/charts/node-lanes.js';
-import { colorNameForNode } from '../../../src/render/html/palette.js';
 import { buildFaultPeriods } from '../../../src/simulation/pages/part.js';
-import type { ScenarioLayout, ScenarioLayoutNic } from '../../../src/render/charts/site-layout.js';
 
 function nic(name: string, role: 'primary' | 'standby'): ScenarioLayoutNic {
   return { name, cables: [{ card: name, switch: 'left' }], net: 'public', role, private: false };

@@ -2,15 +2,16 @@
  * Tests the HTML reports of scenario runs, run indexes and audits: what they must contain, and that nothing can be
  * injected.
  */
+
 import { describe, expect, it } from 'vitest';
-import type { AuditResult } from '../../../src/simulation/what-if/audit.js';
-import type { AuditCaseResult } from '../../../src/simulation/what-if/audit-case.js';
 import { auditTopologyDiagramMarks, renderAuditReport } from '../../../src/simulation/pages/audit-page.js';
-import { renderScenarioReport } from '../../../src/simulation/pages/scenario-page.js';
 import { renderScenarioIndex } from '../../../src/simulation/pages/index-page.js';
 import { renderReplayReport } from '../../../src/simulation/pages/replay-page.js';
-import { sampleRunReport, HOSTILE_HTML } from './sample-run-report.js';
+import { renderScenarioReport } from '../../../src/simulation/pages/scenario-page.js';
+import type { AuditCaseResult } from '../../../src/simulation/what-if/audit-case.js';
+import type { AuditResult } from '../../../src/simulation/what-if/audit.js';
 import { sampleReplayReport } from './sample-replay-report.js';
+import { sampleRunReport, HOSTILE_HTML } from './sample-run-report.js';
 
 /** Returns the text of a page with tags removed and entities decoded. */
 function textOf(page: string): string {

@@ -1,8 +1,9 @@
 /** Tests which components a fault affects, and their state at the end of the run. */
+
 import { describe, expect, it } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/fault.js';
-import { diagramElementKey } from '../../../src/render/charts/diagram-element.js';
 import type { ChartedScenarioStep } from '../../../src/render/charts/chart.js';
+import { diagramElementKey } from '../../../src/render/charts/diagram-element.js';
 import { buildFaultMarks, diagramElementsAffectedBy, buildFaultPeriods } from '../../../src/simulation/pages/part.js';
 
 describe('affected components', () => {

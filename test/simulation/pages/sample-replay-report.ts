@@ -1,4 +1,5 @@
 /** A replay report for testing HTML reports, derived from the hand-written scenario run. */
+
 import type { ReplayReport } from '../../../src/simulation/replay/replay.js';
 import { sampleRunReport, HOSTILE_HTML } from './sample-run-report.js';
 

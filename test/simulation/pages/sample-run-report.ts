@@ -2,11 +2,12 @@
  * A hand-written scenario run for testing HTML reports. It never changes, and it contains every kind of event and
  * timeline row.
  */
-import type { ScenarioReport, TimelineLine } from '../../../src/simulation/report.js';
-import { describeEventLogEntry } from '../../../src/simulation/expectations.js';
-import { loadScenario } from '../../../src/simulation/load.js';
+
 import { describeScenarioLayout } from '../../../drivers/scenario/scenario-layout.js';
 import type { JournalEntry } from '../../../src/core/status.js';
+import { describeEventLogEntry } from '../../../src/simulation/expectations.js';
+import { loadScenario } from '../../../src/simulation/load.js';
+import type { ScenarioReport, TimelineLine } from '../../../src/simulation/report.js';
 
 /** Markup that an attacker might try to inject into the page through names and messages. */
 export const HOSTILE_HTML = `"><img src=x onerror=alert(1)><script>alert('&amp;')</script>`;

@@ -1,15 +1,16 @@
 /** A replay of recordings from earlier releases must show what was recorded, and nothing else. */
+
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, it } from 'vitest';
-import { noColors } from '../../../src/render/text/colors.js';
 import { replayVerdictText } from '../../../src/cli/output/replay-text.js';
 import type { RecordedInput } from '../../../src/core/io/recording.js';
+import type { JournalEntry } from '../../../src/core/status.js';
+import { noColors } from '../../../src/render/text/colors.js';
 import { renderReplayReport } from '../../../src/simulation/pages/replay-page.js';
 import { eventsAgree } from '../../../src/simulation/replay/player.js';
 import { replayRecordings } from '../../../src/simulation/replay/replay.js';
-import type { JournalEntry } from '../../../src/core/status.js';
 import { directoryForSuite } from '../../kit/scoped-directory.js';
 
 const folder = directoryForSuite('releases');

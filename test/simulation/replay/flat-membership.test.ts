@@ -1,4 +1,5 @@
 /** Tests recordings of 0.10.0 that begin while the fields of a mechanism of the membership stage are in use. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';

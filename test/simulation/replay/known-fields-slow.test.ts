@@ -2,6 +2,7 @@
  * A forgotten migration is silent, because the field under its new name gets an initial value. The field under its old
  * name gives it away, so this test compares each migrated snapshot with the type `NodeState`.
  */
+
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';

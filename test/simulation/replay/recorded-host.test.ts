@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { RecordedHost } from '../../../src/simulation/replay/recorded-host.js';
 import type { Input, NicObservation } from '../../../src/core/input.js';
+import { RecordedHost } from '../../../src/simulation/replay/recorded-host.js';
 
 const seen = (carrier: boolean): Input => {
   const none = { addresses: [], routes: [], neighbours: [], groups: [], settings: {}, children: [] };

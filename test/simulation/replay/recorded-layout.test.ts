@@ -1,4 +1,5 @@
 /** Tests the topology that is derived from the configuration file when there is no scenario. */
+
 import { expect, test } from 'vitest';
 import { parseCluster } from '../../../src/config/parse.js';
 import { layoutFromConfig } from '../../../src/simulation/replay/recorded-layout.js';

@@ -5,6 +5,7 @@
  * In CI, test/simulation/replay/earlier-releases-slow.test.ts covers this feature.
  * @module-tag release
  */
+
 import { execFile } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';

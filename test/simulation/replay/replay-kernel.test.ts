@@ -5,13 +5,14 @@
  * In CI, test/core/io/recording-kernel.test.ts and test/simulation/replay/replay-slow.test.ts cover this feature.
  * @module-tag release
  */
+
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';
-import { runScenario } from '../../../src/simulation/scenario-run.js';
 import { loadScenario } from '../../../src/simulation/load.js';
 import { replayRecordings } from '../../../src/simulation/replay/replay.js';
+import { runScenario } from '../../../src/simulation/scenario-run.js';
 import { directoryForSuite } from '../../kit/scoped-directory.js';
 
 const folder = directoryForSuite('replay');

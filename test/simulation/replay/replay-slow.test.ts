@@ -2,6 +2,7 @@
  * Tests recordings of a whole simulated cluster. When merged, they must reproduce the same decisions and reveal any
  * invariant violation.
  */
+
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -12,13 +13,13 @@ import {
   type RecordedInput,
   type RecordingStart,
 } from '../../../src/core/io/recording.js';
-import { runScenario } from '../../../src/simulation/scenario-run.js';
-import type { ScenarioReport } from '../../../src/simulation/report.js';
 import { loadScenario } from '../../../src/simulation/load.js';
-import { RecordingPlayer } from '../../../src/simulation/replay/player.js';
-import { replayRecordings } from '../../../src/simulation/replay/replay.js';
 import { INITIAL_STATE_CAUSE } from '../../../src/simulation/replay/initial-events.js';
+import { RecordingPlayer } from '../../../src/simulation/replay/player.js';
 import { openRecording, readRecordedInputs } from '../../../src/simulation/replay/recording-file.js';
+import { replayRecordings } from '../../../src/simulation/replay/replay.js';
+import type { ScenarioReport } from '../../../src/simulation/report.js';
+import { runScenario } from '../../../src/simulation/scenario-run.js';
 import { directoryForSuite } from '../../kit/scoped-directory.js';
 
 const folder = directoryForSuite('replay');

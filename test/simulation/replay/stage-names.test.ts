@@ -1,4 +1,5 @@
 /** Tests recordings of 0.11.0 that begin while the placement stage or the reconfig stage has work in progress. */
+
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';

@@ -1,4 +1,5 @@
 /** Tests the verdict of an audit with a limit or an earlier file. */
+
 import { expect, test } from 'vitest';
 import { auditToJunit } from '../../../src/cli/output/audit-junit.js';
 import { exceedsByMoreThanChance } from '../../../src/simulation/what-if/acceptance/comparison.js';

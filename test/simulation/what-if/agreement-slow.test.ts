@@ -5,20 +5,21 @@
  * In CI, test/simulation/what-if/what-if-slow.test.ts covers this feature.
  * @module-tag release
  */
+
 import { describe, expect, it } from 'vitest';
-import { colorizerFor } from '../../../src/render/text/colors.js';
+import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { formatWhatIfPrediction } from '../../../src/cli/output/prediction-text.js';
 import { noHealthyStandbyWarnings } from '../../../src/render/diagnosis/standby-findings.js';
-import { collectAuditWarnings } from '../../../src/simulation/what-if/warnings.js';
-import { findSinglePointsOfFailure } from '../../../src/simulation/what-if/finding.js';
+import { colorizerFor } from '../../../src/render/text/colors.js';
+import { runAuditCase } from '../../../src/simulation/what-if/audit-case.js';
 import { listComponents } from '../../../src/simulation/what-if/components.js';
+import { findSinglePointsOfFailure } from '../../../src/simulation/what-if/finding.js';
 import { predictFaultImpact } from '../../../src/simulation/what-if/prediction.js';
 import { buildWhatIfScenario } from '../../../src/simulation/what-if/simulation-run.js';
 import { whatIfInputFromStatus, type WhatIfSituation } from '../../../src/simulation/what-if/situation.js';
-import { runAuditCase } from '../../../src/simulation/what-if/audit-case.js';
-import { parseFault } from '../../../drivers/scenario/scenario.js';
-import { sampleSituation } from './sample.js';
+import { collectAuditWarnings } from '../../../src/simulation/what-if/warnings.js';
 import { buildLab } from '../../kit/simulator.js';
+import { sampleSituation } from './sample.js';
 
 const ADDRESS = '10.77.0.100';
 const NODES = ['alpha', 'beta', 'gamma'];

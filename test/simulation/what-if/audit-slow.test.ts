@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
 import { auditText } from '../../../src/cli/output/audit-text.js';
 import { noColors } from '../../../src/render/text/colors.js';
-import { runAudit, type AuditResult } from '../../../src/simulation/what-if/audit.js';
-import { collectAuditWarnings } from '../../../src/simulation/what-if/warnings.js';
-import { findSinglePointsOfFailure } from '../../../src/simulation/what-if/finding.js';
-import { listComponents } from '../../../src/simulation/what-if/components.js';
 import { runAuditCase } from '../../../src/simulation/what-if/audit-case.js';
+import { runAudit, type AuditResult } from '../../../src/simulation/what-if/audit.js';
+import { listComponents } from '../../../src/simulation/what-if/components.js';
+import { findSinglePointsOfFailure } from '../../../src/simulation/what-if/finding.js';
+import { collectAuditWarnings } from '../../../src/simulation/what-if/warnings.js';
 import { situationFromSample, sampleSituation, TWO_SWITCH_CONFIG } from './sample.js';
 
 const LONE = `

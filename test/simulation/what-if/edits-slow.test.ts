@@ -1,4 +1,5 @@
 /** Audits the edits of the guide, each against the file before it. The first file is the one that `init` and `join` write. */
+
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parseDocument } from 'yaml';

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
-import type { ScenarioReport } from '../../../src/simulation/report.js';
-import { computeOutcome } from '../../../src/simulation/what-if/outcome.js';
-import type { FailingCheck, WhatIfSituation } from '../../../src/simulation/what-if/situation.js';
-import { sampleSituation, TWO_SWITCH_CONFIG } from './sample.js';
 import type { FaultInterval, ScenarioTestEnvironment } from '../../../drivers/lab.js';
 import { parseFault } from '../../../drivers/scenario/fault.js';
 import { measureDowntime } from '../../../src/simulation/downtime/downtime.js';
+import type { ScenarioReport } from '../../../src/simulation/report.js';
+import { computeOutcome } from '../../../src/simulation/what-if/outcome.js';
 import { failingCheckFault, harmlessFaultsOf } from '../../../src/simulation/what-if/reproduce-state.js';
 import { buildWhatIfScenario } from '../../../src/simulation/what-if/simulation-run.js';
+import type { FailingCheck, WhatIfSituation } from '../../../src/simulation/what-if/situation.js';
+import { sampleSituation, TWO_SWITCH_CONFIG } from './sample.js';
 
 const asked = sampleSituation(TWO_SWITCH_CONFIG);
 const address = '10.77.0.100';

@@ -9,8 +9,8 @@ import { buildWhatIfScenario } from '../../../src/simulation/what-if/simulation-
 import { whatIfInputFromStatus, type WhatIfSituation } from '../../../src/simulation/what-if/situation.js';
 import { validateUserFault } from '../../../src/simulation/what-if/user-faults.js';
 import { collectAuditWarnings } from '../../../src/simulation/what-if/warnings.js';
-import { sampleSituation } from './sample.js';
 import { buildLab } from '../../kit/simulator.js';
+import { sampleSituation } from './sample.js';
 
 const ROUTED = `
 cluster: edge

@@ -1,12 +1,13 @@
 /** Tests when a simulation ends, and the progress that it shows until then. */
+
 import { afterEach, expect, test, vi } from 'vitest';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { SimulationProgress } from '../../../src/cli/simulation-progress.js';
 import { simulateConfigChange } from '../../../src/simulation/what-if/config-change.js';
 import { computeOutcome } from '../../../src/simulation/what-if/outcome.js';
 import { simulateFaults } from '../../../src/simulation/what-if/simulation-run.js';
-import { situationFromSample } from './sample.js';
 import { whatIfInputFromConfig } from '../../../src/simulation/what-if/situation.js';
+import { situationFromSample } from './sample.js';
 
 const situation = situationFromSample('cured');
 

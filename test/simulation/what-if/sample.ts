@@ -1,8 +1,9 @@
 /** Configuration files for the tests of what-if analysis. */
+
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { TWO_NODE_CONFIG as PLAIN_NODES } from '../../config/two-nodes.js';
 import { whatIfInputFromConfig, type WhatIfSituation } from '../../../src/simulation/what-if/situation.js';
+import { TWO_NODE_CONFIG as PLAIN_NODES } from '../../config/two-nodes.js';
 
 const SWITCHES = 'switches: { left: [alpha.eth0, beta.eth0], right: [alpha.eth1, beta.eth1] }';
 

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { validateUserFault, toLabFaults } from '../../../src/simulation/what-if/user-faults.js';
 import { buildSimulationModel } from '../../../src/simulation/what-if/model.js';
+import { validateUserFault, toLabFaults } from '../../../src/simulation/what-if/user-faults.js';
 import { sampleSituation, TWO_SWITCH_CONFIG } from './sample.js';
 
 describe('fault descriptions entered by a user', () => {

@@ -2,6 +2,7 @@
  * In CI, test/simulation/what-if/what-if-slow.test.ts covers this feature.
  * @module-tag release
  */
+
 import { expect, it } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../../drivers/namespaces/lab.js';
 import { computeOutcome } from '../../../src/simulation/what-if/outcome.js';

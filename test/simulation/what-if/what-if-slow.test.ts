@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { collectAuditWarnings } from '../../../src/simulation/what-if/warnings.js';
+import { parseFault } from '../../../drivers/scenario/scenario.js';
+import { FaultError, SimulationError } from '../../../src/simulation/what-if/fault-error.js';
 import { predictFaultImpact } from '../../../src/simulation/what-if/prediction.js';
 import { buildWhatIfScenario } from '../../../src/simulation/what-if/simulation-run.js';
 import { whatIfInputFromStatus, type WhatIfSituation } from '../../../src/simulation/what-if/situation.js';
-import { parseFault } from '../../../drivers/scenario/scenario.js';
-import { FaultError, SimulationError } from '../../../src/simulation/what-if/fault-error.js';
-import { sampleSituation, TWO_SWITCH_CONFIG } from './sample.js';
+import { collectAuditWarnings } from '../../../src/simulation/what-if/warnings.js';
 import { buildLab } from '../../kit/simulator.js';
+import { sampleSituation, TWO_SWITCH_CONFIG } from './sample.js';
 
 const ask = (at: WhatIfSituation, ...faults: string[]) =>
   predictFaultImpact(

@@ -1,4 +1,5 @@
 /** Lists the disagreements between baton and its clients that are accepted. The test fails on any other, and on one that has vanished. */
+
 import type { SiteName } from './sites.js';
 
 interface AcceptedDisagreement {

@@ -1,4 +1,5 @@
 /** Plays one fault or command, and returns what the clients got and what each node says. All times are scenario times. */
+
 import { expect } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/fault.js';
 import { EventHistory } from '../../../src/companion/console/event-history.js';

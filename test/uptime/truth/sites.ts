@@ -1,4 +1,5 @@
 /** Defines the ordinary clusters of the test, and the single faults and operator actions that are played on each. */
+
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import { namedClusterScenarioSchema, withNamedCluster } from '../../../src/simulation/named-cluster.js';
 import { listComponents, listServiceComponents } from '../../../src/simulation/what-if/components.js';

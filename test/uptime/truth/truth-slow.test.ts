@@ -2,6 +2,7 @@
  * Compares what baton says with what its clients got, for every single fault and operator action at ordinary sites. The truth
  * is the simulator's measured downtime. The claims are each node's report, events, status, alarms and timeline.
  */
+
 import { describe, expect, test } from 'vitest';
 import { RELEASE_TAG } from '../../suites.js';
 import { ACCEPTED } from './accepted.js';

@@ -1,4 +1,5 @@
 /** This program runs in the arm64 guest. It runs the installed `baton` on three nodes, and prints one line of JSON. */
+
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { openSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,5 @@
 /** Usage, in the guest: `bond-outages.js CONTENDER RUNS`. It prints what the client experiences in each fault, as one line of JSON. */
+
 import { advertIntervalSeconds, Keepalived } from '../../bench/keepalived.js';
 import {
   ACTIVE_BACKUP,

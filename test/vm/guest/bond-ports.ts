@@ -1,4 +1,5 @@
 /** Usage, in the guest: `bond-ports.js [SITE...]`. It tests the ports of real bonds, and prints a line for each case that passes. */
+
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { DaemonProcess } from '../../../drivers/namespaces/daemon-process.js';

@@ -4,6 +4,7 @@
  *     alpha, beta: eth0 ── edge ──uplink── core ── client, router        With LACP, both ports lead to a bond of `core`.
  *                  eth1 ───────────────────┘
  */
+
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DaemonProcess } from '../../../drivers/namespaces/daemon-process.js';

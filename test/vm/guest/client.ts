@@ -2,6 +2,7 @@
  * This program runs in the guest. It takes the cluster through a move, a drain and a hung daemon, and prints what a
  * client observes as one line of JSON. Each list of results has one entry for IPv4 and one for IPv6.
  */
+
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { release } from 'node:os';

@@ -4,6 +4,7 @@
  *
  *     client: eth0.7 ─ eth0 ── switch ══ eth0, eth1 ─ bond0 ─ bond0.7: alpha, beta, gamma
  */
+
 import { execFileSync, spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { DaemonProcess } from '../../../drivers/namespaces/daemon-process.js';

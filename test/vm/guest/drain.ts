@@ -1,4 +1,5 @@
 /** This program runs in the guest. It measures a move on the given set-up and bond, and prints one line of JSON. */
+
 import { measureMove } from '../../drain/measure.js';
 import type { BondMode, SetUpName } from '../../drain/set-ups.js';
 

@@ -1,4 +1,5 @@
 /** `node tests.js FILE TITLE...` runs those tests of a compiled file whose names contain one of the titles. */
+
 import { runTests } from 'vitest';
 
 const [file, ...titles] = process.argv.slice(2);

@@ -2,8 +2,9 @@
  * The subset of vitest that compiled tests need in the guest: the real `expect`, and a runner for one file at a time.
  * The real runner takes minutes to start on an emulated processor.
  */
-import { ASYMMETRIC_MATCHERS_OBJECT, JestAsymmetricMatchers, JestChaiExpect, JestExtend } from '@vitest/expect';
+
 import { performance } from 'node:perf_hooks';
+import { ASYMMETRIC_MATCHERS_OBJECT, JestAsymmetricMatchers, JestChaiExpect, JestExtend } from '@vitest/expect';
 import * as chai from 'chai';
 
 globalThis[ASYMMETRIC_MATCHERS_OBJECT] ??= Object.create(null);

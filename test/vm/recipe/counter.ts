@@ -1,4 +1,5 @@
 /** Measures the host's time stamp counter, which QEMU passes on to its guests. */
+
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { hostProgram } from '../kernel.js';

@@ -5,6 +5,7 @@
  *     /dev/vdb   this compiled tree and Node.js, mounted read-only on /srv/shared
  *     /dev/vdc…  the shared disks
  */
+
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, readFileSync, realpathSync } from 'node:fs';

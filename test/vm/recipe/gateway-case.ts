@@ -2,6 +2,7 @@
  * Follows the gateway recipe with alpha in a guest, and with a timing that suits its emulated processor. The faults hit
  * the servers in turn, so the guest either hands over or takes over in each.
  */
+
 import { ALL_FAULTS, GatewayClient } from '../../recipes/gateway/client.js';
 import { GatewaySite, RECIPE } from '../../recipes/gateway/site.js';
 import type { VmCase } from '../case.js';

@@ -1,4 +1,5 @@
 /** A host of the recipe lab, which runs shell scripts as root. */
+
 import type { DebianMachine } from '../../deb/machine.js';
 import { waitUntil, type WaitOptions } from '../../kit/wait.js';
 import { VirtualMachine, type GuestCommandResult, type VirtualMachineOptions } from '../machine.js';

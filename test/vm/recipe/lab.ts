@@ -8,6 +8,7 @@
  *     second        10.77.0.252     a name for a second client in that guest
  *     router        10.77.0.254     the ping target, and the power switch that guest/power-switch asks
  */
+
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { createServer, type Server } from 'node:net';

@@ -3,6 +3,7 @@
  *
  * Proves: docs/recipes/nfs.md, docs/samples/nfs.yaml, docs/samples/nfs-pair.yaml
  */
+
 import assert from 'node:assert/strict';
 import { repetitions } from '../../repetitions.js';
 import type { RecipeCase } from '../case.js';

@@ -2,6 +2,7 @@
  * Runs guest/nfs-client.c on two NFS clients, and judges a server only by what they experience. Both use the kernel of
  * the guest `client`. The second has its own namespaces, address and rpc.statd, so the server sees another host.
  */
+
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
 /** Sets up the NFS recipe with the commands of its page, and moves it or cuts its power under the clients. */
+
 import assert from 'node:assert/strict';
 import { waitUntil } from '../../kit/wait.js';
 import { GUEST_PATIENCE } from './host.js';

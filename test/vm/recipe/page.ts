@@ -1,4 +1,5 @@
 /** Reads the commands of a recipe, so that a test runs exactly what a reader would type. */
+
 import { readFileSync } from 'node:fs';
 import { packageRoot } from '../../../src/config/version.js';
 

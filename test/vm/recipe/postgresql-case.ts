@@ -3,6 +3,7 @@
  *
  * Proves: docs/recipes/postgresql.md, docs/samples/postgresql.yaml
  */
+
 import assert from 'node:assert/strict';
 import { waitUntil } from '../../kit/wait.js';
 import { repetitions } from '../../repetitions.js';

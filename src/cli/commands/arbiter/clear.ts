@@ -2,8 +2,8 @@ import { Flags } from '@oclif/core';
 import { configuredArbiter } from '../../../config/model/arbiter.js';
 import { readClusterFile } from '../../../config/parse.js';
 import { clearArbiter, ArbiterNotClearedError, type ClearArbiterResult } from '../../../daemon/arbiter-clearing.js';
-import { BatonCommand, EXIT, CommandFailure } from '../../command.js';
 import { formatTimeSpan } from '../../../render/text/words.js';
+import { BatonCommand, EXIT, CommandFailure } from '../../command.js';
 
 export default class ArbiterClear extends BatonCommand {
   static override summary = "Erase the arbiter's record of a cluster that no longer exists";

@@ -2,13 +2,13 @@ import { Flags } from '@oclif/core';
 import { readClusterKeys } from '../../../config/key.js';
 import { configuredArbiter } from '../../../config/model/arbiter.js';
 import { readClusterFile } from '../../../config/parse.js';
+import { JOIN_COMMAND } from '../../../config/tie-breaker-credentials.js';
 import {
   configuredArbiterDisks,
   initializeConfiguredDisks,
   type DiskInitResult,
 } from '../../../host/quorum/disk-readiness.js';
 import { BatonCommand, EXIT, CommandFailure } from '../../command.js';
-import { JOIN_COMMAND } from '../../../config/tie-breaker-credentials.js';
 
 export default class ArbiterInit extends BatonCommand {
   static override summary = 'Initialize shared disks as the arbiter (tie-breaker)';

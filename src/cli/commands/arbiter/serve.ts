@@ -1,5 +1,5 @@
-import { Flags } from '@oclif/core';
 import { isIP } from 'node:net';
+import { Flags } from '@oclif/core';
 import { DEFAULT_CREDENTIALS_PATH, readCredentials } from '../../../config/tie-breaker-credentials.js';
 import { serveUntilStopped } from '../../../daemon/tie-breaker/main.js';
 import { TieBreakerStartError } from '../../../daemon/tie-breaker/server.js';

@@ -1,19 +1,19 @@
-import { Args, Flags } from '@oclif/core';
 import { chownSync, statSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { hostname } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { Args, Flags } from '@oclif/core';
 import type { Cluster } from '../../../config/cluster.js';
 import { readClusterKeys } from '../../../config/key.js';
 import { formatTieBreakerAddress } from '../../../config/values/tie-breaker-address.js';
 import type { Ms } from '../../../core/base/time.js';
 import type { ArbiterFinding } from '../../../host/quorum/arbiter-finding.js';
+import { checkColdStartNames } from '../../../host/quorum/cold-start-names.js';
 import { checkTieBreaker } from '../../../host/quorum/tie-breaker-readiness.js';
 import { BatonCommand, CommandFailure } from '../../command.js';
 import { readStatus } from '../../cutover/context.js';
 import { replaceFileWithBackup } from '../../generate-config-command.js';
-import { APPLY_ADVICE, configWithTieBreaker } from '../../setup/tie-breaker-config.js';
 import { isKeepalivedRunning, startClusterAdvice } from '../../setup/start-advice.js';
-import { checkColdStartNames } from '../../../host/quorum/cold-start-names.js';
+import { APPLY_ADVICE, configWithTieBreaker } from '../../setup/tie-breaker-config.js';
 
 /** The time that a tie-breaker may need to open its port after it was started. */
 const START_WAIT_MS: Ms = 8000;

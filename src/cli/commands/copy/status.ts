@@ -1,14 +1,14 @@
-import { escapeControlCharacters } from '../../../config/reading/characters.js';
-import { parseCluster } from '../../../config/parse.js';
+import { localTenure } from '../../../companion/copy/ownership.js';
 import { readCopyResults, type StoredCopyResult } from '../../../companion/copy/results.js';
 import { copyTasksForNode, labelOf, type CopyTask } from '../../../companion/copy/task.js';
-import { localTenure } from '../../../companion/copy/ownership.js';
+import { parseCluster } from '../../../config/parse.js';
+import { escapeControlCharacters } from '../../../config/reading/characters.js';
 import type { NodeStatus } from '../../../core/status.js';
-import { BatonCommand, CommandFailure } from '../../command.js';
-import { copyScheduleText } from '../../output/copy-text.js';
 import { colorizerFor } from '../../../render/text/colors.js';
 import { formatTable } from '../../../render/text/table.js';
 import { formatTimeSpan } from '../../../render/text/words.js';
+import { BatonCommand, CommandFailure } from '../../command.js';
+import { copyScheduleText } from '../../output/copy-text.js';
 
 interface Row extends Partial<Pick<StoredCopyResult, 'result' | 'triedAt' | 'goodAt'>> {
   package: string;

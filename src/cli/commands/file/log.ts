@@ -1,9 +1,9 @@
 import type { RevisionLogEntry } from '../../../core/configured/revision-record.js';
+import { colorizerFor } from '../../../render/text/colors.js';
+import { formatTable } from '../../../render/text/table.js';
 import { BatonCommand } from '../../command.js';
 import { RevisionHistory } from '../../history.js';
 import { revisionOriginText } from '../../output/config-status-text.js';
-import { colorizerFor } from '../../../render/text/colors.js';
-import { formatTable } from '../../../render/text/table.js';
 
 export default class FileLog extends BatonCommand {
   static override summary = 'List the last 20 configuration revisions on this node';

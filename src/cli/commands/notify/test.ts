@@ -1,16 +1,16 @@
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { Args, Flags } from '@oclif/core';
-import { SEVERITIES, type Severity } from '../../../config/model/notify-events.js';
-import { readClusterFile } from '../../../config/parse.js';
 import { hashId, type NotificationMessage } from '../../../companion/notify/message.js';
 import { deliverMessage, namedReceivers, type Receiver } from '../../../companion/notify/receiver.js';
-import { BatonCommand, EXIT, CommandFailure } from '../../command.js';
+import { commandOfReceiver } from '../../../config/model/notification.js';
+import { SEVERITIES, type Severity } from '../../../config/model/notify-events.js';
+import { readClusterFile } from '../../../config/parse.js';
 import { colorizerFor } from '../../../render/text/colors.js';
 import { formatTimeSpan } from '../../../render/text/words.js';
+import { BatonCommand, EXIT, CommandFailure } from '../../command.js';
 import { ProgressLine } from '../../progress-line.js';
 import { requireTrustedCommands } from '../../trusted-file.js';
-import { commandOfReceiver } from '../../../config/model/notification.js';
 
 interface DeliveryResult {
   receiver: string;

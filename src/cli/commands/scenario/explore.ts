@@ -1,13 +1,13 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Flags } from '@oclif/core';
+import { shellWord } from '../../../config/shell-quote.js';
 import type { FailingSeedReport } from '../../../simulation/explorer/finding.js';
 import { BatonCommand, EXIT, CommandFailure } from '../../command.js';
-import { ensureWritableDirectory } from '../../report-files.js';
 import { runInterruptible } from '../../interruption.js';
 import { FaultExplorationTotals } from '../../output/exploration-text.js';
+import { ensureWritableDirectory } from '../../report-files.js';
 import { printLines } from '../../terminal.js';
-import { shellWord } from '../../../config/shell-quote.js';
 
 const SEEDS = /^(\d+)(?:\.\.(\d+))?$/;
 const PROGRESS_INTERVAL_MS = 5000;

@@ -1,13 +1,13 @@
 import { Args, Flags } from '@oclif/core';
 import { duration } from '../../../../drivers/scenario/fault-argument.js';
+import { readFailureReason } from '../../../config/reading/bounded-file.js';
+import { escapeControlCharacters } from '../../../config/reading/characters.js';
+import { colorizerFor } from '../../../render/text/colors.js';
 import type { ReplayReport } from '../../../simulation/replay/replay.js';
 import { BatonCommand, EXIT, CommandFailure } from '../../command.js';
-import { checkWritable, writeHtmlPage } from '../../report-files.js';
-import { colorizerFor } from '../../../render/text/colors.js';
-import { ProgressLine } from '../../progress-line.js';
 import { replayLineText, replayVerdictText, simulationEndText } from '../../output/replay-text.js';
-import { escapeControlCharacters } from '../../../config/reading/characters.js';
-import { readFailureReason } from '../../../config/reading/bounded-file.js';
+import { ProgressLine } from '../../progress-line.js';
+import { checkWritable, writeHtmlPage } from '../../report-files.js';
 
 export default class ScenarioReplay extends BatonCommand {
   static override summary = 'Show the events in recordings, and check them by simulation';

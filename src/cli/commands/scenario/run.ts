@@ -1,12 +1,16 @@
-import { Args, Flags } from '@oclif/core';
 import { join } from 'node:path';
-import { runScenario, type ScenarioRunOptions } from '../../../simulation/scenario-run.js';
-import { skippedReport, type ScenarioReport } from '../../../simulation/report.js';
-import type { ScenarioBackendName } from '../../../simulation/labs.js';
-import { conditionLists, runConditions } from '../../../simulation/run-conditions.js';
-import { listScenarios, loadScenario } from '../../../simulation/load.js';
+import { Args, Flags } from '@oclif/core';
 import type { Scenario } from '../../../../drivers/scenario/scenario.js';
+import { colorizerFor, type Colorizer } from '../../../render/text/colors.js';
+import type { ScenarioBackendName } from '../../../simulation/labs.js';
+import { listScenarios, loadScenario } from '../../../simulation/load.js';
+import { skippedReport, type ScenarioReport } from '../../../simulation/report.js';
+import { conditionLists, runConditions } from '../../../simulation/run-conditions.js';
+import { runScenario, type ScenarioRunOptions } from '../../../simulation/scenario-run.js';
 import { BatonCommand, EXIT, CommandFailure } from '../../command.js';
+import { runInterruptible } from '../../interruption.js';
+import { scenarioSummaryText, scenarioVerdictText } from '../../output/scenario-text.js';
+import { TimelinePrinter } from '../../output/scenario-timeline.js';
 import {
   checkWritable,
   HTML_FLAG_DESCRIPTION,
@@ -14,10 +18,6 @@ import {
   writeJunit,
   writeHtmlReports,
 } from '../../report-files.js';
-import { runInterruptible } from '../../interruption.js';
-import { scenarioSummaryText, scenarioVerdictText } from '../../output/scenario-text.js';
-import { colorizerFor, type Colorizer } from '../../../render/text/colors.js';
-import { TimelinePrinter } from '../../output/scenario-timeline.js';
 
 interface RunFlags {
   on: ScenarioBackendName;

@@ -1,4 +1,5 @@
 /** Translates the virtual IPs of an instance into address resources. */
+
 import type { IpPrefix } from '../../../config/cluster.js';
 import { parsePrefix, prefixContains } from '../../../config/values/address.js';
 import { isLinkLocal } from '../../../core/wire/ip.js';

@@ -1,7 +1,8 @@
 /** Tests the result of an import in the simulator, and words the answers and what the operator can do about them. */
+
 import type { Cluster, Package } from '../../../config/cluster.js';
-import { checkRunsOn } from '../../../core/health/checks/check.js';
 import { reservedNodeNameProblem } from '../../../config/rules/reserved-names.js';
+import { checkRunsOn } from '../../../core/health/checks/check.js';
 import { joinWithAnd } from '../../../render/text/words.js';
 import { askQuestions, type PackageResults } from '../../../simulation/what-if/questions.js';
 import { whatIfInputFromConfig, type WhatIfSituation } from '../../../simulation/what-if/situation.js';

@@ -1,4 +1,5 @@
 /** Tells the simulator, which runs no script, how the checks of an imported package behave. The scripts' text is the only evidence. */
+
 import type { Cluster, HealthCheck, Package } from '../../../config/cluster.js';
 import { hooksOnNode } from '../../../config/model/hook.js';
 import { checkRunsOn } from '../../../core/health/checks/check.js';

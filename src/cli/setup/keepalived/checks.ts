@@ -1,4 +1,5 @@
 /** Translates tracked scripts, processes, files and interfaces into health checks. */
+
 import type { NodeFile } from './node-file.js';
 import { translateScript } from './scripts.js';
 import type { Tracked } from './tracking.js';

@@ -1,4 +1,5 @@
 /** Translates the notify scripts of an instance or sync group into hooks. */
+
 import type { NodeFile } from './node-file.js';
 import { translateScript, type ImportedScript } from './scripts.js';
 import type { KeepalivedStatement } from './statement.js';

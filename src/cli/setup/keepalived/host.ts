@@ -1,9 +1,10 @@
 /** What the import needs to know about the host on which it runs. */
+
 import { existsSync, statSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
+import { runToolSync } from '../../../../drivers/host-tool.js';
 import { MIB, readRegularFileSync } from '../../../config/reading/bounded-file.js';
 import { whyProgramCannotRun } from '../../../host/programs/program-readiness.js';
-import { runToolSync } from '../../../../drivers/host-tool.js';
 
 export interface InspectedProgram {
   isExecutable: boolean;

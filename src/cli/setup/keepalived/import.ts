@@ -2,6 +2,7 @@
  * Adds the VRRP part of keepalived configurations to a baton configuration (see docs/deploying/migrating.md).
  * Each node's file is translated on its own, and the results are then paired and merged.
  */
+
 import type { Cluster } from '../../../config/cluster.js';
 import { ConfigEditor } from '../../../config/editor.js';
 import { movesAddressesBeyondLan } from '../../../config/rules/warnings.js';

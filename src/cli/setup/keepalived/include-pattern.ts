@@ -1,4 +1,5 @@
 /** Expands the pattern of an `include` statement as glob(3) does with GLOB_BRACE. */
+
 import { existsSync, statSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
 import { listDirectoryOrEmpty } from '../../../host/host-files.js';

@@ -1,4 +1,5 @@
 /** Bounds the work of an import, because includes, parameters, sequences and references can multiply a small file. */
+
 import { KeepalivedError } from './statement.js';
 
 /** The limits of a configuration together with everything that it includes. A file counts each time it is included. */

@@ -1,4 +1,5 @@
 /** Translates keepalived's mail alerts into a notification receiver. */
+
 import type { NodeFile } from './node-file.js';
 import type { KeepalivedStatement } from './statement.js';
 

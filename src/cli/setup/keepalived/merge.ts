@@ -1,4 +1,5 @@
 /** Merges the nodes' views of a package into the package's section of the configuration file. */
+
 import type { ImportContext } from './node-file.js';
 import type { PackageView } from './node-packages.js';
 import { bareAddress } from './pairing.js';

@@ -2,6 +2,7 @@
  * One node's keepalived configuration during its translation. Reading a statement marks it as handled, and
  * `unimported.ts` reports all others, so that no statement can be dropped silently.
  */
+
 import type { Cluster, ClusterNode, NodeNet } from '../../../config/cluster.js';
 import type { ImportHost } from './host.js';
 import { createCount, type Count } from './limits.js';

@@ -1,4 +1,5 @@
 /** Translates one node's file into that node's view of the packages: one per sync group, and one per other instance. */
+
 import { PACKAGES_MAX } from '../../../config/rules/size-limits.js';
 import { translateAddresses, underlyingNic, type ImportedAddress } from './addresses.js';
 import { interfaceCheck, translateTracked, withWeight, type ImportedCheck } from './checks.js';

@@ -1,4 +1,5 @@
 /** Finds the instances in the nodes' files that belong together, and fills in the nodes whose file is missing. */
+
 import { shellWord } from '../../../config/shell-quote.js';
 import { withZone } from '../../../core/wire/ip.js';
 import type { ImportedAddress } from './addresses.js';

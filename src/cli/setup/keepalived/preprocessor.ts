@@ -1,4 +1,5 @@
 /** Turns the files of a keepalived configuration into plain lines: no comments, includes, conditions or parameters. */
+
 import { dirname, isAbsolute, resolve } from 'node:path';
 import { readFailureReason, readRegularFileSync } from '../../../config/reading/bounded-file.js';
 import { decodeTextFile, readTextFile, TEXT_FILE_MAX_BYTES } from '../../../config/reading/text-file.js';

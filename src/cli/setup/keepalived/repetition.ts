@@ -1,4 +1,5 @@
 /** Expands `~SEQ(...)`, `~SEQx(...)` and `~LST(...)`, which repeat the rest of their line. */
+
 import type { Count } from './limits.js';
 import { KeepalivedError } from './statement.js';
 

@@ -1,4 +1,5 @@
 /** Proposes the health check that replaces a script which forces a failover by stopping keepalived. */
+
 import type { NodeFile } from './node-file.js';
 import { nodeWithAddress } from './protocol.js';
 import type { KeepalivedStatement } from './statement.js';

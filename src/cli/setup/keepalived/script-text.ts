@@ -1,4 +1,5 @@
 /** Reads a command line, the scripts that it names, and the scripts that those name. None of them is run. */
+
 import type { ImportHost } from './host.js';
 import { splitCommandLine } from './syntax.js';
 

@@ -1,4 +1,5 @@
 /** Translates the command line and the user of a check or notify script, and warns of scripts that cannot work under baton. */
+
 import type { ImportHost } from './host.js';
 import type { NodeFile } from './node-file.js';
 import { checkForRealServer, checkForScript } from './replacement-check.js';

@@ -2,6 +2,7 @@
  * Finds the services that a command starts and stops. It follows a shell script's functions, variables and branches on
  * its arguments, and takes every other branch. Nothing is run.
  */
+
 import { basename } from 'node:path';
 import type { ImportHost } from './host.js';
 import { commandsOnLine, readScripts } from './script-text.js';

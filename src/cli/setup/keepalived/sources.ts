@@ -1,4 +1,5 @@
 /** Decides which node each file on the command line belongs to, and parses the file as that node would. */
+
 import { existsSync } from 'node:fs';
 import type { ClusterNode } from '../../../config/cluster.js';
 import { unknownNameMessage } from '../../../config/problem.js';

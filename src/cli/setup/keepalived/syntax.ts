@@ -1,4 +1,5 @@
 /** Parses the statements and blocks of keepalived.conf(5). */
+
 import { createCount } from './limits.js';
 import { preprocess, type PreprocessorOptions } from './preprocessor.js';
 import { KeepalivedError, type KeepalivedStatement } from './statement.js';

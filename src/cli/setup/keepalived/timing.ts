@@ -1,4 +1,5 @@
 /** Translates keepalived's wait for a silent master into `timing.nodeTimeout`, which applies to every package of the cluster. */
+
 import type { ConfigEditor } from '../../../config/editor.js';
 import { formatConfigDuration } from '../../../config/values/duration.js';
 import type { ImportContext, NodeFile } from './node-file.js';

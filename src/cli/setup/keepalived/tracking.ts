@@ -1,4 +1,5 @@
 /** Finds what an instance or sync group tracks, and with which weight keepalived really tracks it. */
+
 import type { NodeFile } from './node-file.js';
 import { OWNER_PRIORITY, priorityOf } from './protocol.js';
 import { statementText, type KeepalivedStatement } from './statement.js';

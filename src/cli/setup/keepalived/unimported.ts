@@ -1,4 +1,5 @@
 /** Reports every statement that the translation did not read, unless it cannot affect what the cluster does. */
+
 import type { NodeFile } from './node-file.js';
 import { statementText, type KeepalivedStatement } from './statement.js';
 

@@ -1,4 +1,5 @@
 /** Finds keepalived's virtual IPs before there is a cluster to import them into, so that none is taken for a node's own. */
+
 import { statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { parsePrefix } from '../../../config/values/address.js';

@@ -2,9 +2,10 @@
  * The dialog for admin commands. It shows a dry run of the values in its fields, and only that dry run can be
  * confirmed.
  */
+
 import type { AdminActionRequest, ActionResult } from '../protocol.js';
-import { elementById, inputById } from './dom.js';
 import { postJson, requestErrorText, ServerError } from './api.js';
+import { elementById, inputById } from './dom.js';
 
 const TYPING_DELAY_MS = 300;
 

@@ -2,6 +2,7 @@
  * Sends requests to the node. The token is kept in this tab's session storage, and is removed from the address bar
  * immediately.
  */
+
 import type { LiveUpdate } from '../protocol.js';
 
 /** An error response from the server, with the server's own message. */

@@ -1,4 +1,5 @@
 /** Looks up the page's elements, and updates them with the HTML that the server renders. */
+
 import { formatTimeSpan } from '../../../render/text/words.js';
 
 export function elementById<Kind extends HTMLElement = HTMLElement>(id: string): Kind {

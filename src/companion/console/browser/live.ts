@@ -1,9 +1,10 @@
 /** Keeps the page up to date, and tells the user immediately when it cannot. */
+
 import type { LiveUpdate } from '../protocol.js';
+import { streamLiveUpdates, hasToken, requestErrorText, ServerError } from './api.js';
 import { elementById, inputById, patchHtml, serverTime, refreshDisplayedTimestamps } from './dom.js';
 import { updatePathChart } from './path-chart.js';
 import { updateTimeline } from './timeline.js';
-import { streamLiveUpdates, hasToken, requestErrorText, ServerError } from './api.js';
 
 /** A timeout is needed because a node that loses power does not close its connections. */
 const DISCONNECT_TIMEOUT_MS = 3000;

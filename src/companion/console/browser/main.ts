@@ -2,13 +2,14 @@
  * The browser's entry point, which handles buttons and keyboard shortcuts. The server renders the content, so this code
  * knows nothing about the cluster.
  */
-import { showDialog, showQueryResult } from './query-dialog.js';
+
 import { openActionDialog, initActionDialog } from './action-dialog.js';
+import { storeToken } from './api.js';
 import { elementById, inputById } from './dom.js';
 import { connectLiveUpdates } from './live.js';
-import { scrollTimelineBy, scrollTimelineTo, initTimeline } from './timeline.js';
 import { initPathChart, showPathChart, toggleAllPaths } from './path-chart.js';
-import { storeToken } from './api.js';
+import { showDialog, showQueryResult } from './query-dialog.js';
+import { scrollTimelineBy, scrollTimelineTo, initTimeline } from './timeline.js';
 
 function setName(name: string): void {
   localStorage.setItem('name', (inputById('name').value = name.trim()));

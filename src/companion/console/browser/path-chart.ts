@@ -1,7 +1,8 @@
 /** Shows the charts of loss and latency: a large one of the selected or the worst path, and small ones of all paths. */
+
 import type { PathChartRequest, PathChartResponse } from '../protocol.js';
-import { elementById, inputById, patchHtml, serverTime } from './dom.js';
 import { postJson, requestErrorText } from './api.js';
+import { elementById, inputById, patchHtml, serverTime } from './dom.js';
 
 /** batond reads its history for each request, so the charts are not refreshed with every update of the page. */
 const REFRESH_AFTER_EVENT_MS = 2000;

@@ -1,7 +1,8 @@
 /** The dialog for read-only queries: the cause of an event, the connectivity matrix, what-if analysis and audit. */
+
 import type { HtmlFragment, ActionResult } from '../protocol.js';
-import { elementById, patchHtml } from './dom.js';
 import { postJson, requestErrorText } from './api.js';
+import { elementById, patchHtml } from './dom.js';
 
 const dialog = elementById<HTMLDialogElement>('answer');
 const body = elementById('answer-body');

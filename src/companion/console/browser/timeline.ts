@@ -1,8 +1,9 @@
 /** Shows the timeline lanes and the events of the time range that the user has selected. */
+
 import { formatTimeSpan } from '../../../render/text/words.js';
 import type { TimelineResponse, TimelineRequest } from '../protocol.js';
-import { elementById, inputById, patchHtml, serverTime } from './dom.js';
 import { postJson } from './api.js';
+import { elementById, inputById, patchHtml, serverTime } from './dom.js';
 
 const HOUR_MS = 3_600_000;
 /**

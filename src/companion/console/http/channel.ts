@@ -2,6 +2,7 @@
  * Defines the messages between the companion process and the unprivileged HTTP process, which are lines of JSON. The
  * companion process verifies every token itself, so the HTTP process has no more rights than its clients.
  */
+
 import type { Socket } from 'node:net';
 import { LineSplitter } from '../../../client/lines.js';
 

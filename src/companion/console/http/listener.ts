@@ -1,4 +1,5 @@
 /** Opens the port of the web console and the metrics in the HTTP process, with or without TLS. */
+
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import { LISTEN_BACKLOG } from '../connection-pool.js';

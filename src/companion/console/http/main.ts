@@ -3,6 +3,7 @@
  * port, and relays requests to the companion process. It never receives the cluster key or the configuration, and reads
  * no files.
  */
+
 import type { Server } from 'node:http';
 import type { Server as SecureServer } from 'node:https';
 import { Socket } from 'node:net';

@@ -2,6 +2,7 @@
  * Handles the connections of the HTTP process. It serves the static files, which reveal nothing about the cluster, and
  * relays all other requests to the companion process. A body is relayed only after the token has been verified.
  */
+
 import type { IncomingMessage, Server, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { text as readText } from 'node:stream/consumers';

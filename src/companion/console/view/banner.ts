@@ -1,11 +1,12 @@
 /** The banner at the top of the page: one cause, its effect on clients and its fix. Everything else is folded. */
+
 import { catalogEntry } from '../../../render/alarm/catalog.js';
 import { fixSentence } from '../../../render/alarm/fix.js';
+import { isNodeOnline } from '../../../render/alarm/heard.js';
 import { servicesSummary, type ServiceState } from '../../../render/alarm/service-state.js';
+import { markup, type Markup } from '../../../render/html/markup.js';
 import { describeCongestion } from '../../../render/text/loss-findings.js';
 import { pluralize } from '../../../render/text/words.js';
-import { isNodeOnline } from '../../../render/alarm/heard.js';
-import { markup, type Markup } from '../../../render/html/markup.js';
 import { consoleProblems, consoleServiceStates, type BannerItem } from '../problems.js';
 import {
   colorForSeverity,

@@ -1,10 +1,11 @@
 /** Turns an event into a sentence and a color for the web console. */
+
 import { hasTrait, isEventUsedFor } from '../../../core/event-catalog.js';
 import { isCriticalAlarmCode } from '../../../render/alarm/catalog.js';
 import type { NodeLogEntry } from '../../../render/charts/node-history.js';
+import { isClusterWideAlarm } from '../../../render/diagnosis/alarm-findings.js';
 import { eventSentence } from '../../../render/events/sentence.js';
 import { nicStateLabel } from '../../../render/events/states.js';
-import { isClusterWideAlarm } from '../../../render/diagnosis/alarm-findings.js';
 import { UNKNOWN_STATE, type DisplayState } from '../snapshot.js';
 
 export interface EventSummary extends DisplayState {

@@ -1,13 +1,14 @@
 /** Renders the list of events, and the details of one event: its cause, its evidence and the events just before it. */
-import { evidenceText } from '../../../render/text/events-text.js';
-import { markup, type Markup } from '../../../render/html/markup.js';
-import { INITIAL_STATE_CAUSE } from '../../../simulation/replay/initial-events.js';
-import { explainCause } from '../../../render/events/causes.js';
+
 import type { Ms } from '../../../core/base/time.js';
+import { explainCause } from '../../../render/events/causes.js';
+import { markup, type Markup } from '../../../render/html/markup.js';
+import { evidenceText } from '../../../render/text/events-text.js';
+import { INITIAL_STATE_CAUSE } from '../../../simulation/replay/initial-events.js';
 import type { HistoryEvent } from '../event-history.js';
 import type { TimelineRequest } from '../protocol.js';
-import { timeOfDay, detailRow, statusIcon } from './widgets.js';
 import { summarizeEvent } from './event-summary.js';
+import { timeOfDay, detailRow, statusIcon } from './widgets.js';
 
 const LINES_MAX = 200;
 /** How far back to look for the events that led to an event. */

@@ -1,4 +1,5 @@
 /** Turns the faults that batond has located into marks on the parts of a diagram. */
+
 import type { FaultPlace, FaultyPathState, LinkFaultStatus } from '../../../core/reporting/link-status.js';
 import { isNodeOnline } from '../../../render/alarm/heard.js';
 import { isPortFaulty, portsOfNode, type KnownPort } from '../../../render/bond-ports.js';

@@ -1,17 +1,18 @@
 /** Renders all regions of the page that show the current state. */
-import { pluralize } from '../../../render/text/words.js';
+
 import { configuredArbiter } from '../../../config/model/arbiter.js';
 import { markup } from '../../../render/html/markup.js';
+import { pluralize } from '../../../render/text/words.js';
 import { consoleServiceStates, peerReports } from '../problems.js';
-import { isLinkMonitor, type ConsoleSnapshot } from '../snapshot.js';
 import type { PageRegionId } from '../protocol.js';
-import { topologyView } from './topology.js';
+import { isLinkMonitor, type ConsoleSnapshot } from '../snapshot.js';
+import { unresponsiveBannerView, computeHealthBanner, healthBannerView } from './banner.js';
 import { connectivityView, faultList } from './connectivity.js';
 import { nodesView } from './nodes.js';
 import { packagesView } from './packages.js';
-import { topologyNics } from './topology-model.js';
 import { summaryTilesView } from './tiles.js';
-import { unresponsiveBannerView, computeHealthBanner, healthBannerView } from './banner.js';
+import { topologyNics } from './topology-model.js';
+import { topologyView } from './topology.js';
 
 export interface LiveView {
   title: string;

@@ -1,4 +1,5 @@
 /** Gives each network a color and a line pattern, so that it can be recognized without color too. */
+
 import type { Cluster } from '../../../config/cluster.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
 

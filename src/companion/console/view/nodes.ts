@@ -2,14 +2,16 @@
  * Renders a card for each node, with its alarms, the health of its NICs, its lease, its gate (the nftables rules that
  * block virtual IPs without a lease), and the heartbeat paths to it.
  */
+
+import type { ClusterNode } from '../../../config/cluster.js';
+import type { MembershipStatus, NicStatus, NodeStatus } from '../../../core/status.js';
 import { describeAlarms } from '../../../render/alarm/describe.js';
+import type { ScenarioLayoutNic } from '../../../render/charts/site-layout.js';
+import { isClusterWideAlarm } from '../../../render/diagnosis/alarm-findings.js';
+import { markup, type MarkupContent, type Markup } from '../../../render/html/markup.js';
+import { portStateLabel } from '../../../render/text/bond-words.js';
 import { formatSpeed, switchPortsOf } from '../../../render/text/link-words.js';
 import { formatPacketRate, pluralize } from '../../../render/text/words.js';
-import type { ClusterNode } from '../../../config/cluster.js';
-import { markup, type MarkupContent, type Markup } from '../../../render/html/markup.js';
-import type { ScenarioLayoutNic } from '../../../render/charts/site-layout.js';
-import type { MembershipStatus, NicStatus, NodeStatus } from '../../../core/status.js';
-import { isClusterWideAlarm } from '../../../render/diagnosis/alarm-findings.js';
 import {
   hasFewNodes,
   healthDisplayState,
@@ -21,6 +23,9 @@ import {
   whyPeerStatusIsMissing,
   type ConsoleSnapshot,
 } from '../snapshot.js';
+import { bondPortsOf } from './link-marks.js';
+import { netLabel } from './net-style.js';
+import { topologyNics } from './topology-model.js';
 import {
   statusChip,
   actionButton,
@@ -32,10 +37,6 @@ import {
   elapsedTime,
   renderBackquotesAsCode,
 } from './widgets.js';
-import { topologyNics } from './topology-model.js';
-import { portStateLabel } from '../../../render/text/bond-words.js';
-import { bondPortsOf } from './link-marks.js';
-import { netLabel } from './net-style.js';
 
 const FENCE_STATES: Readonly<Record<MembershipStatus['fences'][number]['state'], string>> = {
   due: 'pending',

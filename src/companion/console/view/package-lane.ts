@@ -1,4 +1,5 @@
 /** Maps events to the states of a package's lane in the timeline. */
+
 import type { LaneState } from '../../../render/charts/lane.js';
 import type { NodeLogEntry } from '../../../render/charts/node-history.js';
 import { eventSentence, isServiceStateUnknown } from '../../../render/events/sentence.js';

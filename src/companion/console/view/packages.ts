@@ -2,15 +2,16 @@
  * Renders a card for each package: where it runs and why, its programs and health checks, and whether another node
  * could take over.
  */
+
+import type { PackageStatus, ProgramStatus } from '../../../core/status.js';
+import { isNodeOnline } from '../../../render/alarm/heard.js';
 import { serviceSentence, type ServiceState } from '../../../render/alarm/service-state.js';
+import { explainCause } from '../../../render/events/causes.js';
+import { markup, type Markup } from '../../../render/html/markup.js';
 import { portTexts } from '../../../render/text/port-text.js';
 import { providerAddressText } from '../../../render/text/provider-text.js';
 import { drainText, moveFallbackText } from '../../../render/text/relay-text.js';
 import { pluralize } from '../../../render/text/words.js';
-import { isNodeOnline } from '../../../render/alarm/heard.js';
-import { markup, type Markup } from '../../../render/html/markup.js';
-import { explainCause } from '../../../render/events/causes.js';
-import type { PackageStatus, ProgramStatus } from '../../../core/status.js';
 import {
   colorForSeverity,
   isLargeCluster,

@@ -1,4 +1,5 @@
 /** Renders the large and the small chart of one path's round-trip time and loss. */
+
 import { scaleLinear } from 'd3-scale';
 import { DAY_MS, mergePoints, type LinkHistoryPoint } from '../../../client/link-history.js';
 import type { Ms } from '../../../core/base/time.js';

@@ -1,4 +1,5 @@
 /** Renders the panel of charts: a large one of the selected or the worst path, and small ones of all paths, worst first. */
+
 import type { Control } from '../../../client/control.js';
 import { mergePoints, type LinkHistory, type LinkHistoryPoint } from '../../../client/link-history.js';
 import type { Ms } from '../../../core/base/time.js';

@@ -2,11 +2,12 @@
  * Renders the networks as switches with their ports, and marks the faulty cable, trunk, switch or ping target. baton does
  * not know how the switches are connected to each other, so each has an uplink to one backbone.
  */
-import type { FaultPlace } from '../../../core/reporting/link-status.js';
+
 import { pingTargetsOf } from '../../../core/configured/routed.js';
+import type { FaultPlace } from '../../../core/reporting/link-status.js';
 import { isNodeOnline } from '../../../render/alarm/heard.js';
-import { portStateLabel } from '../../../render/text/bond-words.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
+import { portStateLabel } from '../../../render/text/bond-words.js';
 import type { NetworkSegment } from '../../../simulation/what-if/wiring.js';
 import { nicDisplayState, nicHealthAndReason, nodeDisplayState, type ConsoleSnapshot } from '../snapshot.js';
 import { compareNames } from '../wiring.js';

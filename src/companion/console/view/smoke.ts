@@ -2,6 +2,7 @@
  * Draws the history of a path in the manner of SmokePing. The gray "smoke" is the spread of the round-trip time, and the
  * line through it is the median, whose color shows the loss. A period with loss also has a shaded background.
  */
+
 import type { LatencySpread, LinkHistoryPoint } from '../../../client/link-history.js';
 import type { Ms } from '../../../core/base/time.js';
 import { markup, type Markup } from '../../../render/html/markup.js';

@@ -1,8 +1,9 @@
 /** The tiles below the banner: whether the services are up, whether they could fail over, and when they last did. */
-import { networksDown, type ServiceState } from '../../../render/alarm/service-state.js';
-import { isNodeOnline } from '../../../render/alarm/heard.js';
-import { markup, type MarkupContent, type Markup } from '../../../render/html/markup.js';
+
 import type { NodeStatus } from '../../../core/status.js';
+import { isNodeOnline } from '../../../render/alarm/heard.js';
+import { networksDown, type ServiceState } from '../../../render/alarm/service-state.js';
+import { markup, type MarkupContent, type Markup } from '../../../render/html/markup.js';
 import type { ConsoleSnapshot, DisplayState } from '../snapshot.js';
 import { statusIcon, elapsedTime } from './widgets.js';
 

@@ -2,16 +2,17 @@
  * Renders the diagram of the cluster, with marks on the parts that are currently broken. A small cluster with packages has
  * the same diagram as the HTML reports, which is about nodes. Any other has the diagram of switch ports.
  */
-import { pluralize } from '../../../render/text/words.js';
+
 import { isNodeOnline } from '../../../render/alarm/heard.js';
-import { markup, type Markup } from '../../../render/html/markup.js';
 import {
   diagramElementKey,
   type TopologyDiagramElement,
   type DiagramElementMark,
 } from '../../../render/charts/diagram-element.js';
-import { renderTopology, type TopologyData } from '../../../render/charts/topology.js';
 import type { ScenarioLayout } from '../../../render/charts/site-layout.js';
+import { renderTopology, type TopologyData } from '../../../render/charts/topology.js';
+import { markup, type Markup } from '../../../render/html/markup.js';
+import { pluralize } from '../../../render/text/words.js';
 import {
   hasFewNodes,
   nicDisplayState,
@@ -19,11 +20,11 @@ import {
   nodeDisplayState,
   type ConsoleSnapshot,
 } from '../snapshot.js';
-import { statusChip, nodeDisplayColor } from './widgets.js';
 import { bondPortsOf, portMark, faultMarks, isActiveNic, switchesOfSides, type FaultMark } from './link-marks.js';
 import { netClasses, netLabel } from './net-style.js';
 import { portDiagram } from './port-diagram.js';
 import { buildTopologyModel } from './topology-model.js';
+import { statusChip, nodeDisplayColor } from './widgets.js';
 
 export function topologyView(snapshot: ConsoleSnapshot): Markup {
   if (snapshot.cluster.packages.length === 0) return portDiagram(snapshot);

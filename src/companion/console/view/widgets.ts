@@ -1,9 +1,10 @@
 /** Provides the small HTML elements from which the page is built. */
+
+import type { Ms } from '../../../core/base/time.js';
 import { markup, trustedMarkup, type MarkupContent, type Markup } from '../../../render/html/markup.js';
 import { colorNameForNode, type PaletteColorName } from '../../../render/html/palette.js';
-import type { Ms } from '../../../core/base/time.js';
-import type { ConsoleSnapshot, DisplayState } from '../snapshot.js';
 import type { AdminActionRequest } from '../protocol.js';
+import type { ConsoleSnapshot, DisplayState } from '../snapshot.js';
 
 /** Each color has its own icon, so that no meaning depends on color alone. */
 const STATUS_ICONS: Readonly<Record<DisplayState['tone'], string>> = { good: '✓', warn: '!', bad: '✕', quiet: '·' };

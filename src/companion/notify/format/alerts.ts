@@ -1,4 +1,5 @@
 /** Builds the bodies for Alertmanager (API v2) and PagerDuty (Events API v2), which keep an alert open until it is resolved. */
+
 import { messageHeadline, summaryAndImpact, truncateBytes, type NotificationMessage } from '../message.js';
 
 /** Alertmanager resolves an alert that is not repeated. Its lifetime outlasts a few failed repetitions, or a failover. */

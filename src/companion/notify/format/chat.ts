@@ -2,6 +2,7 @@
  * Builds the requests for services that show a message to people. A message can quote a program's output or a lock
  * reason, which must not mention a whole channel or disguise a link.
  */
+
 import { messageHeadline, messageParagraphs, truncateBytes, type NotificationMessage } from '../message.js';
 
 /** ntfy turns a message of more than 4096 bytes into an attachment. The other services allow more, even after escaping. */

@@ -1,4 +1,5 @@
 /** Lists the certificate authorities that notifications trust. By itself, Node ignores those of the system. */
+
 import { readFileSync } from 'node:fs';
 import { rootCertificates } from 'node:tls';
 

@@ -1,4 +1,5 @@
 /** Resolves the host names of receivers, in a way that keeps the hosts file usable while DNS is down. */
+
 import type { LookupAddress, LookupOptions } from 'node:dns';
 import dns from 'node:dns/promises';
 import { readFile } from 'node:fs/promises';

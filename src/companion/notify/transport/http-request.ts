@@ -1,4 +1,5 @@
 /** Opens an HTTP or HTTPS request, directly or through an HTTP proxy. */
+
 import { once } from 'node:events';
 import {
   request as http,

@@ -1,4 +1,5 @@
 /** Delivers a message as a plain text email. */
+
 import MailComposer from 'nodemailer/lib/mail-composer';
 import type { MailDestination } from '../../../config/model/notification.js';
 import { messageHeadline, messageParagraphs, SUBJECT_MAX, truncateText, type NotificationMessage } from '../message.js';

@@ -1,4 +1,5 @@
 /** Runs one SMTP session (RFC 5321), and decides what each kind of failure means for the message. */
+
 import { once } from 'node:events';
 import { connect, isIP, isIPv6, type Socket } from 'node:net';
 import { hostname } from 'node:os';

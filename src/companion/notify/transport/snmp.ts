@@ -1,4 +1,5 @@
 /** Delivers a message as an SNMPv2c trap or inform, as defined in docs/samples/BATON-MIB.txt. */
+
 import snmp from 'net-snmp';
 import type { SnmpDestination } from '../../../config/model/notification.js';
 import { messageHeadline, truncateText, type NotificationMessage } from '../message.js';

@@ -2,6 +2,7 @@
  * Delivers a message to a syslog server (RFC 5424) over UDP (RFC 5426) or TCP (RFC 6587), or to this host's local
  * syslog socket.
  */
+
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect } from 'node:net';

@@ -1,4 +1,5 @@
 /** Delivers a message in an HTTP POST request. */
+
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { STATUS_CODES, type IncomingMessage } from 'node:http';

@@ -4,6 +4,7 @@
  * address there. One that only cannot send is therefore not noticed. Some cards discard frames with their own source address, so
  * a peer's poll that reaches both ports is as good as one of this node.
  */
+
 import { NEVER, type Ms } from '../../base/time.js';
 import type { PortVerdict } from '../../reporting/bond-status.js';
 import { ETHERTYPE_POLL, readEtherType } from '../../wire/ethernet.js';

@@ -4,6 +4,7 @@
  *   active-backup   the backup ports listen to the ordinary polls (`backup-ports.ts`), and one may be tried (`steering.ts`)
  *   LACP            every member sends polls and pings of its own (`lacp-members.ts`)
  */
+
 import type { BondPortsMode } from '../../../config/cluster.js';
 import { isDeepEqual } from '../../base/equality.js';
 import type { NodeEnvironment } from '../../environment.js';

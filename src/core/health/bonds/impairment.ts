@@ -1,8 +1,9 @@
 /** Compares an LACP bond that has a dead member with the peers. With `bondPorts: steer`, the packages may then leave the node. */
+
+import type { PortVerdict } from '../../reporting/bond-status.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { bridgedNetConfig } from '../poller/bridged.js';
 import type { LossyNet } from '../quality/state.js';
-import type { PortVerdict } from '../../reporting/bond-status.js';
 import type { HealthContextWithoutActions, HealthState } from '../state.js';
 import { freshSenders } from './member-polls.js';
 import { portsInRole } from './state.js';

@@ -2,6 +2,7 @@
  * Pings a target through single members of an LACP bond. A member that a peer hears is pinged through too, because it may lead to
  * a switch that connects only the nodes.
  */
+
 import { NEVER, type Ms } from '../../base/time.js';
 import { decodeEchoFrame, encodeEchoFrame, type EchoFrame } from '../../wire/icmp-echo.js';
 import { ipFamily } from '../../wire/ip.js';

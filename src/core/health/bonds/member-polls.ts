@@ -2,6 +2,7 @@
  * Exchanges polls between the members of LACP bonds. A node can choose the member that sends, but the switch chooses the one that
  * receives. Each member therefore polls several group addresses, and each poll reports which members of the other bonds were heard.
  */
+
 import { readMac } from '../../wire/mac.js';
 import {
   decodeMemberPoll,
@@ -10,8 +11,8 @@ import {
   MEMBERS_MAX,
   type MemberPoll,
 } from '../../wire/member-poll.js';
-import { acceptedKeys, keyForMulticast } from '../sessions/keys.js';
 import type { BondedNic } from '../interfaces/nic-state.js';
+import { acceptedKeys, keyForMulticast } from '../sessions/keys.js';
 import { nicKey, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import {
   MEMBER_ROUND_MS,

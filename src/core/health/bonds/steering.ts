@@ -7,6 +7,7 @@
  * During an attempt, the verdicts on the bond's NICs wait, so that no failover begins. Heartbeats and leases do not wait.
  * The bond never fails back, and the bonding driver keeps watching the carriers, so nothing needs to be undone when batond ends.
  */
+
 import { isHeld, nextHold } from '../../base/avoidance.js';
 import type { Ms } from '../../base/time.js';
 import type { Cause } from '../../reporting/cause.js';

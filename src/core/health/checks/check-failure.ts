@@ -2,10 +2,11 @@
  * Judges from the way in which a health check fails whether the service can still finish its connections (rule M9). A
  * maintenance file or a readiness endpoint fails on purpose, and does so with a prompt answer.
  */
+
 import type { CheckTarget, HealthCheck, Package } from '../../../config/cluster.js';
 import type { Ms } from '../../base/time.js';
-import type { HealthCheckState, HealthState } from '../state.js';
 import { commandOfCheck, traitsOfCheck } from '../../configured/check-kinds.js';
+import type { HealthCheckState, HealthState } from '../state.js';
 
 /** A failing check that is no sign of maintenance. With `isHung`, the service did not answer at all. */
 export interface UnplannedFailure {

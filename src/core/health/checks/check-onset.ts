@@ -2,16 +2,17 @@
  * Tells the other nodes when a check began to fail or to pass. They cannot compute that from `every` and `fall`, because
  * a crash is confirmed sooner than other failures.
  */
+
+import { NEVER } from '../../base/time.js';
 import { type CheckOnset, decodeCheckOnsets, encodeCheckOnsets } from '../../wire/check-onset.js';
 import type { HeartbeatPart } from '../../wire/part.js';
-import { packagesWithChecks } from './check.js';
-import { NEVER } from '../../base/time.js';
 import {
   countDroppedInput,
   type HealthContextWithoutActions,
   type HealthState,
   type ReportedCheckOnset,
 } from '../state.js';
+import { packagesWithChecks } from './check.js';
 
 const onsetKey = (node: string, name: string, index: number): string => `${node}/${name}/${index}`;
 

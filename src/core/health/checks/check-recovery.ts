@@ -2,6 +2,7 @@
  * Keeps the recovery of a shared backend from moving a package. The nodes notice it at different times, so a node that
  * failed together with another does not claim to be healthier until that one has had the time to pass too.
  */
+
 import type { HealthCheck } from '../../../config/cluster.js';
 import type { Ms } from '../../base/time.js';
 import type { HealthCheckState } from '../state.js';

@@ -1,4 +1,5 @@
 /** Recognizes the health checks that test a systemd unit or a process, so that the advice can name what to restart. */
+
 import type { CheckTarget } from '../../../config/cluster.js';
 import { commandOfCheck, processNameOfCheck } from '../../configured/check-kinds.js';
 

@@ -4,13 +4,14 @@
  * and all calculations use those bounds. Jitter or a permanent change in delay therefore makes the measurement less
  * precise but never wrong, and the alarm is raised and cleared only on proof.
  */
+
+import { NEVER, type Ms } from '../../base/time.js';
+import type { AlarmKey } from '../../reporting/alarm-key.js';
+import { clearAlarm, raiseAlarm, recordDecision } from '../../reporting/journal.js';
 import { MAX_CLOCK_RATE_ERROR, decodeClock, encodeClock } from '../../wire/clock.js';
 import type { HeartbeatPart } from '../../wire/part.js';
-import { NEVER, type Ms } from '../../base/time.js';
-import { clearAlarm, raiseAlarm, recordDecision } from '../../reporting/journal.js';
-import type { ClockSample, ClockState, PeerState } from './peer-state.js';
 import type { HealthContext } from '../state.js';
-import type { AlarmKey } from '../../reporting/alarm-key.js';
+import type { ClockSample, ClockState, PeerState } from './peer-state.js';
 
 /** The interval between clock reports to a peer. */
 const REPORT_INTERVAL_MS: Ms = 2000;

@@ -6,17 +6,18 @@
  * The line does not count as a private path. If the private networks are silent, heartbeats move to the public networks
  * even though the line works, because it carries less information and is a single slow wire.
  */
+
 import type { ClusterNode } from '../../../config/cluster.js';
+import { NEVER, type Ms } from '../../base/time.js';
+import type { NodeEnvironment } from '../../environment.js';
+import type { Input } from '../../input.js';
+import type { KeyId } from '../../wire/crypto.js';
 import type { Heartbeat } from '../../wire/heartbeat.js';
 import { KEY_REPORT_PART_KIND } from '../../wire/key-report.js';
 import { NIC_REPORT_PART_KIND } from '../../wire/nic-report.js';
 import { isConfigTransferPart, PART_KIND, type HeartbeatPart } from '../../wire/part.js';
-import { serialFrameLength } from '../../wire/serial.js';
 import { serialKeyDerivationInfo, encryptSerialHeartbeat, serialHeartbeatLength } from '../../wire/serial-heartbeat.js';
-import { NEVER, type Ms } from '../../base/time.js';
-import type { Input } from '../../input.js';
-import type { NodeEnvironment } from '../../environment.js';
-import type { KeyId } from '../../wire/crypto.js';
+import { serialFrameLength } from '../../wire/serial.js';
 import { countDroppedInput, type HealthState, type HealthContext } from '../state.js';
 import type { PeerState, SerialState } from './peer-state.js';
 

@@ -10,11 +10,12 @@
  * Some NICs update their counters on a timer, such as Broadcom's tg3 once per second, so a counter that does not move
  * between updates is not stalled. The update interval is learned from frames that are received first and counted later.
  */
+
 import type { Ms } from '../../base/time.js';
 import type { NicCounters } from '../../input.js';
+import type { HealthContextWithoutActions } from '../state.js';
 import type { NicState } from './nic-state.js';
 import { recordPacketSample } from './packet-rate.js';
-import type { HealthContextWithoutActions } from '../state.js';
 
 /** The longest counter update interval of any known NIC. A longer delay must have another cause. */
 const PAUSE_MAX_MS: Ms = 5000;

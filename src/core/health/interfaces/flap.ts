@@ -3,12 +3,13 @@
  * doubles that time. The first hold lasts at least until `flapWindow` has passed since the NIC's second failure, so
  * that no window contains more than `flapMax` failbacks.
  */
-import { isHeld, nextHold } from '../../base/avoidance.js';
+
 import type { Net } from '../../../config/cluster.js';
+import { isHeld, nextHold } from '../../base/avoidance.js';
 import type { Ms } from '../../base/time.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
-import type { NicState } from './nic-state.js';
 import type { HealthContext } from '../state.js';
+import type { NicState } from './nic-state.js';
 
 /** The time for which failback to a flapping NIC is first held off, as a fraction of `flapWindow`. */
 export const FIRST_HOLD_FRACTION = 1 / 10;

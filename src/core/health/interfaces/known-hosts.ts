@@ -2,6 +2,7 @@
  * Lets a suspected NIC ask the hosts from its kernel's neighbor table, by unicast ARP or NDP. `other-hosts.ts` sees an
  * answer in the receive counter and among the sampled senders, as it does any other frame.
  */
+
 import type { Ms } from '../../base/time.js';
 import { arpRequest } from '../../wire/arp.js';
 import { ipFamily, isLinkLocal, samePrefix } from '../../wire/ip.js';

@@ -1,8 +1,9 @@
 /** Logs the changes that the kernel reports for the ports of a bond or team. `bonds/` tests those ports. */
-import type { Cause } from '../../reporting/cause.js';
+
 import type { Action } from '../../action.js';
 import type { Ms } from '../../base/time.js';
 import type { LagPort } from '../../input.js';
+import type { Cause } from '../../reporting/cause.js';
 import { recordDecision } from '../../reporting/journal.js';
 import type { HealthState } from '../state.js';
 import type { NicState } from './nic-state.js';

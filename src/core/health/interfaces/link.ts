@@ -2,10 +2,11 @@
  * Tracks the link state that the kernel reports for a NIC: missing, administratively down, or without carrier. Changes
  * take effect immediately.
  */
+
 import type { Ms } from '../../base/time.js';
 import type { NicObservation } from '../../input.js';
-import type { NicState, LinkState } from './nic-state.js';
 import { restartWindow } from '../poller/window.js';
+import type { NicState, LinkState } from './nic-state.js';
 
 /** Updates the link state from a netlink observation. Returns whether it changed. */
 export function applyLinkObservation(nic: NicState, observed: NicObservation | undefined, now: Ms): boolean {

@@ -2,6 +2,7 @@
  * Reopens a NIC's verdict when evidence contradicts it, however that evidence has arrived. Verdicts change only during full
  * polling, and a repair often causes no missed frame that would start it. Silence is no evidence, and reopens nothing.
  */
+
 import { isHeld, nextHold } from '../../base/avoidance.js';
 import { NEVER, type Ms } from '../../base/time.js';
 import type { HealthReason } from '../../status.js';

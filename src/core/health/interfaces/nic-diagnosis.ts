@@ -4,10 +4,11 @@
  * carrier loss are handled immediately in `link.ts`. A ping target is `unreachable` only if it answers another NIC but
  * not this one, so a dead router blames no NIC.
  */
+
 import type { DownReason, NicUpCaveat } from '../../status.js';
 import type { ConnectivityMatrix, ReceptionState } from '../poller/matrix.js';
-import type { NicKey } from './nic-state.js';
 import type { PingTargetEvidence } from '../targets/target.js';
+import type { NicKey } from './nic-state.js';
 
 export interface NicEvidence {
   nic: NicKey;

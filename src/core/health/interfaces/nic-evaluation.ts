@@ -2,29 +2,30 @@
  * Decides from the collected evidence whether each NIC is up, suspect or down. It evaluates all NICs of a network while
  * they are tested at the fast rate (full polling), and the recovering NICs that are waiting for their up delay.
  */
-import type { Cause } from '../../reporting/cause.js';
+
 import type { Net } from '../../../config/cluster.js';
 import { NEVER, type Ms } from '../../base/time.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { DownReason, NicUpCaveat } from '../../status.js';
 import { steerBond } from '../bonds/steering.js';
 import { bridgedNetConfig, targetsOnBridgedNet } from '../poller/bridged.js';
-import { isAwaitingRxCounterUpdate, isRxCounterStalled } from './counter.js';
-import { buildConnectivityMatrix, LATE_POLL_TOLERANCE_FRACTION, type ConnectivityMatrix } from '../poller/matrix.js';
 import { receptionTimesInReport } from '../poller/connectivity.js';
+import { buildConnectivityMatrix, LATE_POLL_TOLERANCE_FRACTION, type ConnectivityMatrix } from '../poller/matrix.js';
+import { missedFramesThreshold, fullPollIntervalMs, worstNetFrameLossRate } from '../poller/window.js';
 import { caveatForLoss } from '../quality/caveat.js';
-import { hasSignOfRepair } from './new-evidence.js';
-import { diagnoseNic, summarizeReachability, type NicFinding, type NicReachability } from './nic-diagnosis.js';
-import { diagnoseRoutedNic } from './routed-diagnosis.js';
 import { nicsWithCarrier, type HealthContext, type HealthContextWithoutActions } from '../state.js';
-import { isBonded, type NetState, type NicKey, type NicState } from './nic-state.js';
 import {
   hasAnsweringPingTarget,
   isAwaitingFirstTargetReply,
   isAwaitingTargetRequests,
   pingTargetEvidence,
 } from '../targets/target.js';
+import { isAwaitingRxCounterUpdate, isRxCounterStalled } from './counter.js';
+import { hasSignOfRepair } from './new-evidence.js';
+import { diagnoseNic, summarizeReachability, type NicFinding, type NicReachability } from './nic-diagnosis.js';
+import { isBonded, type NetState, type NicKey, type NicState } from './nic-state.js';
+import { diagnoseRoutedNic } from './routed-diagnosis.js';
 import { setNicVerdict } from './verdict.js';
-import { missedFramesThreshold, fullPollIntervalMs, worstNetFrameLossRate } from '../poller/window.js';
 
 const LINK_REASONS = { down: 'carrier', admin: 'admin', missing: 'missing' } as const;
 

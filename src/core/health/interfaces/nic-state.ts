@@ -1,14 +1,15 @@
 /** Defines the health stage's state for this node's NICs and networks, as plain data. */
-import type { BondState } from '../bonds/state.js';
+
 import type { Hold } from '../../base/avoidance.js';
-import type { ConnectivityEntry, PollFrame, PingTargetState } from '../../wire/poll-content.js';
 import type { Ms } from '../../base/time.js';
 import type { LagPort } from '../../input.js';
-import type { NicHealth, HealthReason } from '../../status.js';
 import type { StandbyFault } from '../../reporting/status-details.js';
+import type { NicHealth, HealthReason } from '../../status.js';
+import type { ConnectivityEntry, PollFrame, PingTargetState } from '../../wire/poll-content.js';
+import type { BondState } from '../bonds/state.js';
 import type { LossEstimate } from '../poller/loss-estimate.js';
-import type { PacketSample } from './packet-rate.js';
 import type { PingTargetTracker } from '../targets/target-state.js';
+import type { PacketSample } from './packet-rate.js';
 
 /** Identifies one NIC in the cluster, such as `alpha/eth0`. */
 export type NicKey = string;

@@ -2,6 +2,7 @@
  * Finds the card that a missing NIC has probably become. If a kernel upgrade renames the primary NIC, the host still gives
  * it the node's address, while baton adds that address to a standby NIC. The kernel may then use either for the clients.
  */
+
 import type { NodeEnvironment } from '../../environment.js';
 import type { UnlistedAddress } from '../../input.js';
 import type { HealthState } from '../state.js';

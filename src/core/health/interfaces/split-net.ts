@@ -2,8 +2,9 @@
  * Reports a client network on which the nodes have lost each other, although each still hears other hosts. Without a ping
  * target, nothing shows which side has the clients, so the alarm leaves the decision to the operator.
  */
-import { clientNetsByPackage } from '../../configured/client-nets.js';
+
 import { NEVER, type Ms } from '../../base/time.js';
+import { clientNetsByPackage } from '../../configured/client-nets.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { unpackNicHealth, unpackNicHealthReason } from '../../wire/nic-report.js';
 import type { PeerState } from '../heartbeats/peer-state.js';

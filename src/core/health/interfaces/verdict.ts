@@ -1,12 +1,13 @@
 /** Changes a NIC's health verdict. All changes go through `setNicVerdict`, which writes them to the event log. */
+
+import type { Net } from '../../../config/cluster.js';
 import { NEVER, type Ms } from '../../base/time.js';
 import type { Cause } from '../../reporting/cause.js';
-import type { Net } from '../../../config/cluster.js';
-import type { HealthReason, NicHealth } from '../../status.js';
 import { recordDecision } from '../../reporting/journal.js';
+import type { HealthReason, NicHealth } from '../../status.js';
+import type { HealthContext } from '../state.js';
 import { recordNicFailure } from './flap.js';
 import type { NicState, NicHealthVerdict, LossVerdict } from './nic-state.js';
-import type { HealthContext } from '../state.js';
 
 const RANK_SUSPECT = 3;
 const RANK_DOWN = 4;

@@ -1,10 +1,11 @@
 /** Stores the driver's readings of the local NICs, and derives their load and the details that the status shows. */
+
 import { isDeepEqual } from '../../base/equality.js';
-import type { DeviceReading, LinksReadInput } from '../../io/link-reading.js';
-import type { LinkDetails, SwitchPort } from '../../reporting/link-status.js';
-import { isMovableAddress } from '../../io/movable-address.js';
-import { retainEntries } from '../../configured/removed-names.js';
 import { NEVER, type Ms } from '../../base/time.js';
+import { retainEntries } from '../../configured/removed-names.js';
+import type { DeviceReading, LinksReadInput } from '../../io/link-reading.js';
+import { isMovableAddress } from '../../io/movable-address.js';
+import type { LinkDetails, SwitchPort } from '../../reporting/link-status.js';
 import { CANDIDATES_MAX, type SharedLinkDetails } from '../../wire/link-details-report.js';
 import { bondStatus } from '../bonds/bond.js';
 import { isTestingLinks } from '../quality/link-facts.js';

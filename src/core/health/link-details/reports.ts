@@ -2,6 +2,7 @@
  * Exchanges the details of NICs with the peers. Reports are not acknowledged, so they are repeated: soon after a change,
  * and then ever more rarely.
  */
+
 import type { Ms } from '../../base/time.js';
 import { decodeLinkDetailsReport, encodeLinkDetailsReport } from '../../wire/link-details-report.js';
 import type { HeartbeatPart } from '../../wire/part.js';

@@ -1,4 +1,5 @@
 /** Warns about a link that has negotiated a reduced speed or half duplex. The alarm never causes a failover. */
+
 import { raiseAlarm, clearAlarmsWhere } from '../../reporting/journal.js';
 import type { HealthContext } from '../state.js';
 import type { DeviceState } from './state.js';

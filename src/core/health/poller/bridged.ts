@@ -3,10 +3,11 @@
  * configured networks belong to the same bridged network if any node has one standby NIC for both. NIC monitoring works
  * per bridged network, while addresses, heartbeat paths and packages refer to configured networks.
  */
+
 import type { Cluster, ClusterNode, Net, PingTarget } from '../../../config/cluster.js';
-import type { NodeEnvironment } from '../../environment.js';
-import { pingTargetsOf } from '../../configured/routed.js';
 import { memoizeByObject } from '../../base/computed-once.js';
+import { pingTargetsOf } from '../../configured/routed.js';
+import type { NodeEnvironment } from '../../environment.js';
 
 interface BridgedNets {
   /**

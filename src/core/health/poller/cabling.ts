@@ -2,13 +2,14 @@
  * Detects the test frames (poll frames) of one network that arrive on a NIC of another. That means that cables are
  * swapped or plugged into the wrong switch, or that two networks are connected.
  */
-import type { PollFrame } from '../../wire/poll-content.js';
+
+import type { AlarmKey } from '../../reporting/alarm-key.js';
+import type { SegmentNic, CablingFinding } from '../../reporting/alarm.js';
 import { raiseAlarm, clearAlarmsWhere } from '../../reporting/journal.js';
-import { findCablingErrors, buildLayer2Segments } from './segment.js';
+import type { PollFrame } from '../../wire/poll-content.js';
 import type { NicState } from '../interfaces/nic-state.js';
 import type { HealthContext } from '../state.js';
-import type { SegmentNic, CablingFinding } from '../../reporting/alarm.js';
-import type { AlarmKey } from '../../reporting/alarm-key.js';
+import { findCablingErrors, buildLayer2Segments } from './segment.js';
 
 /**
  * The number of normal poll intervals after which a frame that arrived from the wrong network is forgotten, unless

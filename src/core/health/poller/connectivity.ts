@@ -3,11 +3,12 @@
  * from the frames that they received. Rows for other nodes' NICs come from those nodes' poll frames, which list both the
  * senders that were received and the ones that were not.
  */
-import { AGE_NO_FRAME_RECEIVED } from '../../wire/poll.js';
-import type { PollFrame, ConnectivityRow, ConnectivityEntry } from '../../wire/poll-content.js';
+
 import { NEVER, type Ms } from '../../base/time.js';
-import { nicKey, type HealthContextWithoutActions } from '../state.js';
+import type { PollFrame, ConnectivityRow, ConnectivityEntry } from '../../wire/poll-content.js';
+import { AGE_NO_FRAME_RECEIVED } from '../../wire/poll.js';
 import type { NetState, PeerNicReport, NicState, NicKey } from '../interfaces/nic-state.js';
+import { nicKey, type HealthContextWithoutActions } from '../state.js';
 import { reportedPingTargetState } from '../targets/target.js';
 import { updateLossEstimate } from './loss-estimate.js';
 import { pollGraceMs, worstRecordedFrameLossRate, worstNicFrameLossRate } from './window.js';

@@ -2,10 +2,11 @@
  * Tracks when each NIC's next test frame is overdue during normal, slow polling (light polling), and reports the missed
  * ones.
  */
-import type { PollFrame } from '../../wire/poll-content.js';
+
 import { FAR_FUTURE, type Ms } from '../../base/time.js';
-import { nicsWithCarrier, type HealthState, type HealthContextWithoutActions } from '../state.js';
+import type { PollFrame } from '../../wire/poll-content.js';
 import type { NetState, NicState, NicKey } from '../interfaces/nic-state.js';
+import { nicsWithCarrier, type HealthState, type HealthContextWithoutActions } from '../state.js';
 import { pollGraceMs } from './window.js';
 
 /**

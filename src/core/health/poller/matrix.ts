@@ -10,6 +10,7 @@
  * the report that contains it, and it expires after `TURNS_MAX` polls. The margins of a fraction of a poll interval only
  * absorb the jitter between the nodes' timers.
  */
+
 import { NEVER, type Ms } from '../../base/time.js';
 import type { NetState, NicKey, NicState } from '../interfaces/nic-state.js';
 import { nicsWithCarrier, nodeOf, type HealthContextWithoutActions } from '../state.js';

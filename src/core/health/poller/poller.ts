@@ -11,20 +11,21 @@
  * A NIC that does not receive the local poller cannot answer it, so it sends its own polls instead. This keeps both
  * sides of a cut trunk monitored and lets a repaired NIC be noticed.
  */
+
 import { nextBackOffMs } from '../../base/back-off.js';
-import type { Cause } from '../../reporting/cause.js';
-import { encodePoll, POLL_MULTICAST_MAC } from '../../wire/poll.js';
-import type { PollFrame, PollKind } from '../../wire/poll-content.js';
 import { NEVER, type Ms } from '../../base/time.js';
-import { bridgedNetConfig } from './bridged.js';
-import { buildConnectivityRows } from './connectivity.js';
-import { keyForMulticast, buildKeyReport } from '../sessions/keys.js';
+import type { Cause } from '../../reporting/cause.js';
+import type { PollFrame, PollKind } from '../../wire/poll-content.js';
+import { encodePoll, POLL_MULTICAST_MAC } from '../../wire/poll.js';
+import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { recordMulticast } from '../quality/delivery.js';
+import { keyForMulticast, buildKeyReport } from '../sessions/keys.js';
 import { listPeerSessionsForPollFrame } from '../sessions/session.js';
 import { nicsWithCarrier, nicKey, type HealthState, type HealthContext } from '../state.js';
-import type { NetState, NicState } from '../interfaces/nic-state.js';
-import { probePingTargets } from '../targets/target-requests.js';
 import { capPingTargetMissCounts } from '../targets/contact.js';
+import { probePingTargets } from '../targets/target-requests.js';
+import { bridgedNetConfig } from './bridged.js';
+import { buildConnectivityRows } from './connectivity.js';
 import { restartWindow, fullPollIntervalMs, pollGraceMs } from './window.js';
 
 /**

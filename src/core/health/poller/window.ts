@@ -6,8 +6,9 @@
  * p^n, and n is chosen so that this is below `FALSE_ALARM`. The rate is the worst that any pair of NICs on the network
  * shows in either direction, because one bad cable affects every pair that includes it.
  */
-import type { NodeEnvironment } from '../../environment.js';
+
 import type { Ms } from '../../base/time.js';
+import type { NodeEnvironment } from '../../environment.js';
 import type { NetState, NicState, PollReceptionFromSender } from '../interfaces/nic-state.js';
 import type { HealthContextWithoutActions } from '../state.js';
 import { lossRateAfter } from './loss-estimate.js';

@@ -1,4 +1,5 @@
 /** Remembers where each NIC is plugged in. LLDP falls silent just when that matters: when a cable, a switch or a node fails. */
+
 import type { Attachment, SwitchPort } from '../../reporting/link-status.js';
 import { nameSwitches } from '../../reporting/switch-identity.js';
 import type { NetState } from '../interfaces/nic-state.js';

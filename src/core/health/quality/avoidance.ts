@@ -10,19 +10,20 @@
  * A fault leads to `following` if it began just as the NIC took over traffic. That traffic may be its cause, so it stays.
  * A new fault leaves `recovered` in the same two ways as `clean`.
  */
+
 import type { Hold } from '../../base/avoidance.js';
 import { backOffDelayMs } from '../../base/back-off.js';
 import type { Ms } from '../../base/time.js';
 import type { NicState } from '../interfaces/nic-state.js';
 import { bridgedNetConfig } from '../poller/bridged.js';
 import type { HealthContextWithoutActions } from '../state.js';
+import { cleanerNicsOf, ongoingAvoidance } from './access.js';
 import { findCleanerNics, isLossy, touches } from './blame.js';
 import type { LossKind } from './findings.js';
 import { findUnimpairedNics, impairmentOf } from './impairment.js';
 import { hasAddresses } from './load.js';
 import type { LossMatrix } from './matrix.js';
 import { FIRST_HOLD_MS, LONGEST_HOLD_MS, paceOf } from './pace.js';
-import { cleanerNicsOf, ongoingAvoidance } from './access.js';
 import type { NetQuality, NicQuality, OngoingAvoidance } from './state.js';
 
 /** Loss counts as a relapse if it returns within this time after a hold, or within another hold's length. */

@@ -1,9 +1,10 @@
 /** Gives the other parts of the health stage the result of the loss measurement. */
-import type { NicState } from '../interfaces/nic-state.js';
+
 import type { PeerState } from '../heartbeats/peer-state.js';
+import type { NicState } from '../interfaces/nic-state.js';
 import type { HealthState } from '../state.js';
-import { impairmentOf } from './impairment.js';
 import { ongoingAvoidance, isBlamed } from './access.js';
+import { impairmentOf } from './impairment.js';
 
 /** Returns the qualifier for a NIC that is up, if it is blamed for loss or impaired. */
 export function caveatForLoss(

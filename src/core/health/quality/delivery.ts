@@ -2,18 +2,19 @@
  * Determines whether each path delivers anything at all, from the poll frames and the probes. Silence counts only while the
  * sender is known to owe frames, and only if the receiver's own record is at hand. Every other path is unknown.
  */
+
 import type { Cluster } from '../../../config/cluster.js';
 import { memoizeByObject } from '../../base/computed-once.js';
 import { NEVER, type Ms } from '../../base/time.js';
 import type { HealthReason } from '../../status.js';
 import { unpackNicHealth, unpackNicHealthReason } from '../../wire/nic-report.js';
-import { bridgedNetConfig } from '../poller/bridged.js';
-import { buildConnectivityMatrix, type ConnectivityMatrix } from '../poller/matrix.js';
-import { receptionTimesInReport } from '../poller/connectivity.js';
 import { configuredNicNames } from '../interfaces/nic-index.js';
 import type { NetState } from '../interfaces/nic-state.js';
-import type { HealthContextWithoutActions } from '../state.js';
+import { bridgedNetConfig } from '../poller/bridged.js';
+import { receptionTimesInReport } from '../poller/connectivity.js';
+import { buildConnectivityMatrix, type ConnectivityMatrix } from '../poller/matrix.js';
 import { fullPollIntervalMs, missedFramesThreshold, worstNetFrameLossRate } from '../poller/window.js';
+import type { HealthContextWithoutActions } from '../state.js';
 import { paceOf } from './pace.js';
 
 type Member = NetState['members'][number];

@@ -1,12 +1,13 @@
 /** Finds in the loss matrix what is wrong with one local NIC: that it loses frames itself (blame), or that its path does (detour). */
+
 import type { HealthContextWithoutActions } from '../state.js';
+import { isBlamed } from './access.js';
 import { farEnd, findBlame, isLossy, losesOnlyLarge, nearEnd, reachesTargetsWorse, touches } from './blame.js';
 import { witnessTallies, type LossMatrix, type MeasuredPath } from './matrix.js';
 import { paceOf } from './pace.js';
 import { lossRatio, sumTallies } from './reception.js';
 import type { Blame, LossFindings, NicQuality } from './state.js';
 import { discardWitnessTallies, keepRecentWitnessTallies } from './witness.js';
-import { isBlamed } from './access.js';
 
 /** A NIC that loses this fraction of only its large frames has an MTU fault. */
 const MTU_FAULT_RATIO = 0.9;

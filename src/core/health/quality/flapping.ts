@@ -3,6 +3,7 @@
  * because none is sent without a carrier, so the node adds up its outages. Another node is cleaner only if it reports that
  * it has worked since before those outages (`steadiness.ts`), and if the probes between the outages have passed in both directions.
  */
+
 import type { Ms } from '../../base/time.js';
 import type { Tally } from '../../wire/link-probe.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';

@@ -2,6 +2,7 @@
  * A NIC is impaired while it fails to carry a kind of traffic that it used to carry, and that other NICs still do. It is then
  * avoided like a lossy one. Full-size frames are the third such kind, and `blame.ts` treats them as loss.
  */
+
 import type { Impairment } from '../../reporting/alarm.js';
 import type { NetState, NicKey, NicState } from '../interfaces/nic-state.js';
 import { type HealthContextWithoutActions } from '../state.js';

@@ -4,10 +4,11 @@
  *
  *   matrix ─▶ findings (`findings.ts`) ─▶ avoidance (`avoidance.ts`) ─▶ the NIC's verdict, on which the takeover stage acts
  */
-import { bridgedNetConfig } from '../poller/bridged.js';
+
 import type { LossVerdict, NetState, NicState } from '../interfaces/nic-state.js';
-import type { HealthContext, HealthContextWithoutActions } from '../state.js';
 import { setNicVerdict } from '../interfaces/verdict.js';
+import { bridgedNetConfig } from '../poller/bridged.js';
+import type { HealthContext, HealthContextWithoutActions } from '../state.js';
 import { cleanerNicsOf, netQualityOf, nicQualityOf, ongoingAvoidance } from './access.js';
 import { updateAvoidance, updateDestinations } from './avoidance.js';
 import { caveatForLoss } from './caveat.js';

@@ -1,4 +1,5 @@
 /** Answers the loss diagnosis's questions about a local NIC's load and cabling. */
+
 import type { HealthContextWithoutActions } from '../state.js';
 
 export interface NicLoad {

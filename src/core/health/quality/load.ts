@@ -1,9 +1,10 @@
 /** Classifies the traffic on a NIC, so that the loss in a full queue is not taken for a fault. */
+
+import type { NodeEnvironment } from '../../environment.js';
 import { isMovableAddress } from '../../io/movable-address.js';
 import type { NicLoadLevel, NicLoadLevels } from '../../wire/link-probe.js';
-import type { NodeEnvironment } from '../../environment.js';
-import { nicLoad } from './link-facts.js';
 import type { HealthContextWithoutActions } from '../state.js';
+import { nicLoad } from './link-facts.js';
 
 /** This is well above the rate of a test's own probes with a standard MTU. */
 const BUSY_BITS_PER_SECOND = 8e6;

@@ -1,4 +1,5 @@
 /** The locator: it explains the faulty paths by the smallest set of places, and names the other places that fit as well. */
+
 import type { FaultPlace } from '../../reporting/link-status.js';
 import { nodeOf } from '../state.js';
 import {

@@ -4,13 +4,14 @@
  *   idle ──a lost frame──▶ test ──loss found──▶ watch ──every path is clean──▶ idle
  *     └──────a burst, which may come again──────▶
  */
+
 import { nextBackOffMs } from '../../base/back-off.js';
 import type { Ms } from '../../base/time.js';
 import { isRoutedNet } from '../../configured/routed.js';
 import type { ProbeRate } from '../../wire/link-probe.js';
-import type { NicState } from '../interfaces/nic-state.js';
 import { HEARTBEATS_PER_IDLE_PATH_CHECK, isActiveHeartbeatPath } from '../heartbeats/path.js';
 import type { HeartbeatPathState, PeerState } from '../heartbeats/peer-state.js';
+import type { NicState } from '../interfaces/nic-state.js';
 import type { HealthContextWithoutActions } from '../state.js';
 import { netQualityOf, qualityOf } from './access.js';
 import { paceOf } from './pace.js';

@@ -1,7 +1,8 @@
 /** Admits link probes, and passes them to the measurement of their path. */
-import type { HealthInputDropReason } from '../../reporting/cause.js';
+
 import { NEVER, type Ms } from '../../base/time.js';
 import type { Input } from '../../input.js';
+import type { HealthInputDropReason } from '../../reporting/cause.js';
 import {
   decodeLinkProbeFrame,
   decodeLinkProbePart,
@@ -9,8 +10,8 @@ import {
   type QualityReport,
 } from '../../wire/link-probe.js';
 import { readMac } from '../../wire/mac.js';
-import { acceptedKeys } from '../sessions/keys.js';
 import type { NicState } from '../interfaces/nic-state.js';
+import { acceptedKeys } from '../sessions/keys.js';
 import { isReplayed, markReceived } from '../sessions/replay.js';
 import { countDroppedInput, nicKey, type HealthContextWithoutActions } from '../state.js';
 import { netQualityOf, nicQualityOf, pairOf, qualityOf } from './access.js';

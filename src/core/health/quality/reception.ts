@@ -5,6 +5,7 @@
  * The path becomes lossy when a cumulative sum (CUSUM, Page 1954) of the losses beyond the tolerated rate reaches a
  * limit, or after two bursts. Each sample can add only a sixth of the limit, so a single burst is never enough.
  */
+
 import { NEVER, type Ms } from '../../base/time.js';
 import type { DelayLevel, LinkProbe, PathMeasurement, Tally } from '../../wire/link-probe.js';
 import { emptyReplayWindow } from '../sessions/replay.js';

@@ -1,4 +1,5 @@
 /** Builds the report in which a NIC tells other nodes what it has measured. */
+
 import { REPORT_ENTRIES_MAX, type QualityReport } from '../../wire/link-probe.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';
 import type { HealthContextWithoutActions } from '../state.js';

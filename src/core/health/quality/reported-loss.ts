@@ -1,4 +1,5 @@
 /** Finds the loss that a node reports. On a large network, the shared rows prove more than the node acts on. */
+
 import type { LinkFaultStatus } from '../../reporting/link-status.js';
 import type { NetState } from '../interfaces/nic-state.js';
 import type { HealthContextWithoutActions } from '../state.js';

@@ -2,6 +2,7 @@
  * Keeps the silence of a peer that is only starting out of the link history. The status may call such a path dead for a
  * moment, but the history would keep that for a year.
  */
+
 import { NEVER, type Ms } from '../../base/time.js';
 import type { PeerState } from '../heartbeats/peer-state.js';
 import type { HealthContextWithoutActions } from '../state.js';

@@ -5,13 +5,14 @@
  *   reported ──a standby is up──▶ trying ──TCP or UDP passes──▶ the first NIC is impaired
  *                                    └────nothing passes─────▶ returning ──▶ tried, until the heartbeats pass again
  */
+
 import { backOffDelayMs } from '../../base/back-off.js';
+import { NEVER } from '../../base/time.js';
 import { NO_ADDRESS } from '../../wire/heartbeat-frame.js';
 import type { HeartbeatPathState } from '../heartbeats/peer-state.js';
 import { receivesPollFrames } from '../heartbeats/sign-of-life.js';
 import type { NetState } from '../interfaces/nic-state.js';
 import { bridgedNetConfig, bridgedNetName } from '../poller/bridged.js';
-import { NEVER } from '../../base/time.js';
 import type { HealthContextWithoutActions } from '../state.js';
 import { nicQualityOf, qualityOf } from './access.js';
 import { hasAddresses } from './load.js';

@@ -1,9 +1,10 @@
 /** Counts the lost requests to the ping targets while loss is suspected, as the evidence of a third party, the witness. */
+
 import type { Ms } from '../../base/time.js';
 import type { WitnessKind } from '../../wire/link-probe.js';
 import type { NicState } from '../interfaces/nic-state.js';
-import type { PingTargetTracker } from '../targets/target-state.js';
 import type { HealthContextWithoutActions } from '../state.js';
+import type { PingTargetTracker } from '../targets/target-state.js';
 import { nicQualityOf } from './access.js';
 import { paceOf } from './pace.js';
 import { rateUntil } from './rate.js';

@@ -2,11 +2,12 @@
  * Finds the networks on which this node has no route to the clients of a routed package. Only a missing route counts,
  * because a router that ignores pings may still forward.
  */
+
 import type { Cluster, Package } from '../../../config/cluster.js';
-import { clientNetsByPackage } from '../../configured/client-nets.js';
 import { memoizeByObject } from '../../base/computed-once.js';
-import type { NicObservation, Route } from '../../input.js';
+import { clientNetsByPackage } from '../../configured/client-nets.js';
 import { isRoutedPackage } from '../../configured/routed.js';
+import type { NicObservation, Route } from '../../input.js';
 import type { MissingRoute } from '../../wire/health-flags.js';
 import { ipFamily, samePrefix } from '../../wire/ip.js';
 import type { HealthContextWithoutActions } from '../state.js';

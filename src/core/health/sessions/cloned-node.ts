@@ -10,16 +10,17 @@
  * The first defends its addresses (RFC 5227 section 2.4), because the peers' heartbeats would otherwise go to the
  * clone's MAC.
  */
+
+import { NEVER } from '../../base/time.js';
 import { isRoutedNet } from '../../configured/routed.js';
+import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { gratuitousArpRequest } from '../../wire/arp.js';
+import { NO_ADDRESS } from '../../wire/heartbeat-frame.js';
 import { ipFamily } from '../../wire/ip.js';
 import { unsolicitedAdvertisement } from '../../wire/ndp.js';
 import type { PollFrame } from '../../wire/poll-content.js';
-import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
-import { NEVER } from '../../base/time.js';
-import { nicKey, type HealthState, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 import type { PeerSession } from '../heartbeats/peer-state.js';
-import { NO_ADDRESS } from '../../wire/heartbeat-frame.js';
+import { nicKey, type HealthState, type HealthContext, type HealthContextWithoutActions } from '../state.js';
 
 /** A clone counts as gone after this many heartbeat intervals of silence. */
 const GONE_AFTER = 15;

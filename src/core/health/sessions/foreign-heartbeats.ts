@@ -2,10 +2,11 @@
  * Raises alarms about heartbeats that come with another key, from another cluster, or from a node with another
  * configuration. Each alarm clears when those heartbeats stop.
  */
+
 import { NEVER, type Ms } from '../../base/time.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
-import type { HealthContext } from '../state.js';
 import type { PeerState } from '../heartbeats/peer-state.js';
+import type { HealthContext } from '../state.js';
 import { markPeerIgnored, unmarkPeerIgnored } from './ignored-peers.js';
 
 /** The number of consecutive authentication failures that raises an alarm. Isolated failures are noise. */

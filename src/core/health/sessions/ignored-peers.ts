@@ -1,4 +1,5 @@
 /** Tracks the peers that are running although this node treats them as silent, and raises an alarm for each cause. */
+
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import type { Alarm } from '../../status.js';
 import type { HealthContext, IgnoredPeer } from '../state.js';

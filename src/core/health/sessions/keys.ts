@@ -7,16 +7,17 @@
  *      │                              ▼
  *      └──the file holds one────── all nodes retire the older key
  */
-import { encodeKeyReport, type KeyReport } from '../../wire/key-report.js';
-import type { HeartbeatPart } from '../../wire/part.js';
+
 import type { Ms } from '../../base/time.js';
+import type { NodeEnvironment } from '../../environment.js';
 import type { Input } from '../../input.js';
+import { clearAlarm, hasAlarms, logEvent, raiseAlarm, recordDecision } from '../../reporting/journal.js';
 import type { ClusterKeysStatus } from '../../status.js';
 import type { KeyId } from '../../wire/crypto.js';
-import type { NodeEnvironment } from '../../environment.js';
-import { clearAlarm, hasAlarms, logEvent, raiseAlarm, recordDecision } from '../../reporting/journal.js';
-import type { HealthState, HealthContext } from '../state.js';
+import { encodeKeyReport, type KeyReport } from '../../wire/key-report.js';
+import type { HeartbeatPart } from '../../wire/part.js';
 import type { ClusterKeyRotationState, PeerState } from '../heartbeats/peer-state.js';
+import type { HealthState, HealthContext } from '../state.js';
 
 /**
  * The delay before the older key is retired. Messages that use it may still be waiting for ARP resolution or in the

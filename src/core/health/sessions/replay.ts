@@ -1,4 +1,5 @@
 /** Implements an anti-replay window over the last 64 sequence numbers (RFC 4303 section 3.4.3). */
+
 import type { ReplayWindow } from '../heartbeats/peer-state.js';
 
 export function emptyReplayWindow(): ReplayWindow {

@@ -10,14 +10,15 @@
  *   `nodeTimeout`, when all its leases have expired. A replaced incarnation may return with the same proof.
  * - Within one incarnation, each sending NIC's sequence number only increases.
  */
-import type { PollFrame, PollSession } from '../../wire/poll-content.js';
-import type { NodeEnvironment } from '../../environment.js';
-import { advanceReplaySequenceThreshold } from './cloned-node.js';
-import { resetPeerHeartbeatState } from '../heartbeats/peer.js';
+
 import { NEVER } from '../../base/time.js';
-import type { HealthState, HealthContextWithoutActions } from '../state.js';
+import type { NodeEnvironment } from '../../environment.js';
+import type { PollFrame, PollSession } from '../../wire/poll-content.js';
 import type { PeerSession } from '../heartbeats/peer-state.js';
+import { resetPeerHeartbeatState } from '../heartbeats/peer.js';
 import type { NetState, NicState, NicKey } from '../interfaces/nic-state.js';
+import type { HealthState, HealthContextWithoutActions } from '../state.js';
+import { advanceReplaySequenceThreshold } from './cloned-node.js';
 
 /**
  * The number of a peer's earlier daemon instances (incarnations) that are remembered, so that their replayed messages

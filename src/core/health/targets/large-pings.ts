@@ -2,9 +2,10 @@
  * Pings a target with full-size packets while a test finds that only large frames are lost. If the network has only two
  * NICs, nothing else can show which of them is at fault.
  */
+
+import { NEVER } from '../../base/time.js';
 import { paceOf } from '../quality/pace.js';
 import { isUnderTest, recordWitnessRequest } from '../quality/witness.js';
-import { NEVER } from '../../base/time.js';
 import type { HealthContext } from '../state.js';
 import type { TargetPath } from './target-path.js';
 

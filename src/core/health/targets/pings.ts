@@ -6,14 +6,15 @@
  *      ▲──────── a reply ─────────┘                              │
  *      └─────────────────────────────────────────────────────────┘
  */
+
 import { NEVER, type Ms } from '../../base/time.js';
 import { isUnderTest } from '../quality/witness.js';
 import type { HealthContext } from '../state.js';
 import { RESOLVED_WITHIN } from './contact.js';
 import { sendLargePingIfNeeded } from './large-pings.js';
 import { recordSentRequest } from './sent-request.js';
-import { admitRequest } from './target-rate.js';
 import type { TargetPath } from './target-path.js';
+import { admitRequest } from './target-rate.js';
 import type { PingTargetTracker, TargetPings } from './target-state.js';
 
 /** The pause in the pings to a target that answers ARP or NDP but not every ping. */

@@ -8,8 +8,9 @@
  *              if it is answered, the holder corrects the target's ARP cache at once.
  *   unowned    an address that no host has, if there is none to borrow or the target's MAC address is unknown
  */
-import type { NodeEnvironment } from '../../environment.js';
+
 import { NEVER, type Ms } from '../../base/time.js';
+import type { NodeEnvironment } from '../../environment.js';
 import type { Address } from '../../input.js';
 import { arpRequest } from '../../wire/arp.js';
 import { ipFamily, isLinkLocal, samePrefix, UNSPECIFIED_V4 } from '../../wire/ip.js';
@@ -17,10 +18,10 @@ import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { bridgesSeveralConfiguredNets } from '../poller/bridged.js';
 import type { HealthContext } from '../state.js';
 import { isDormant, isTargetAnswering } from './contact.js';
-import { buildTargetSolicitation, ownSenderAddress, unownedSenderAddress } from './target-frames.js';
 import { recordSentRequest } from './sent-request.js';
-import { admitRequest } from './target-rate.js';
+import { buildTargetSolicitation, ownSenderAddress, unownedSenderAddress } from './target-frames.js';
 import type { TargetPath } from './target-path.js';
+import { admitRequest } from './target-rate.js';
 import type { AddresslessRole, RequestPace, RequestSender, TargetProbes } from './target-state.js';
 
 /** A reply proves that the target has its address only for this long, which matters after a stall. */

@@ -2,6 +2,7 @@
  * Records a request to a ping target in the three records that count it. `contact.ts` knows whether the target answers,
  * `witness.ts` compares the NICs during a loss test, and `target-loss.ts` measures the path for the link monitor.
  */
+
 import { recordWitnessRequest } from '../quality/witness.js';
 import type { HealthContextWithoutActions } from '../state.js';
 import { recordRequest } from './contact.js';

@@ -5,13 +5,14 @@
  * that address gives it up (RFC 5227 section 2.1.1, RFC 4862 section 5.4.3). IPv6 never needs such a request, because
  * every MAC address yields a link-local address. `probes.ts` decides when IPv4 may send one.
  */
+
 import type { Cluster } from '../../../config/cluster.js';
 import { memoizeByObject } from '../../base/computed-once.js';
+import type { NodeEnvironment } from '../../environment.js';
 import type { Address, NicObservation } from '../../input.js';
 import { arpProbe } from '../../wire/arp.js';
 import { formatIp, ipBytes, linkLocalAddressOfMac, samePrefix, isLinkLocal, ipFamily } from '../../wire/ip.js';
 import { neighborProbeFrame, neighborSolicitationFrame } from '../../wire/ndp.js';
-import type { NodeEnvironment } from '../../environment.js';
 
 const IFA_F_TENTATIVE = 0x40;
 /** The longest IPv4 prefix whose first address belongs to no host. */

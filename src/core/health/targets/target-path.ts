@@ -1,4 +1,5 @@
 /** Pairs a NIC with one of its ping targets. */
+
 import { NEVER, type Ms } from '../../base/time.js';
 import type { NicObservation } from '../../input.js';
 import type { NicState } from '../interfaces/nic-state.js';

@@ -1,12 +1,13 @@
 /** Turns the measurements of the ping targets into rows of the table of paths. Each row describes a round trip. */
+
 import { NEVER, type Ms } from '../../base/time.js';
 import type { Tally } from '../../wire/link-probe.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { paceOf } from '../quality/pace.js';
 import { sumTallies } from '../quality/reception.js';
 import type { HealthContextWithoutActions } from '../state.js';
-import { hasScatteredLoss } from './target-loss.js';
 import { isDormant, RESOLVED_WITHIN } from './contact.js';
+import { hasScatteredLoss } from './target-loss.js';
 import type { PingTargetTracker } from './target-state.js';
 import { isSilenceEvidence } from './target.js';
 

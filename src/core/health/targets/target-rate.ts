@@ -3,6 +3,7 @@
  * with ARP inspection shut a port at about 15 packets a second, whether or not they are broadcasts, so the limits do not
  * depend on `poll`.
  */
+
 import { NEVER, type Ms } from '../../base/time.js';
 import type { NicState } from '../interfaces/nic-state.js';
 import type { RequestPace } from './target-state.js';

@@ -2,12 +2,13 @@
  * Decides in each round how every NIC asks each ping target: by ping (`pings.ts`), by ARP or NDP (`probes.ts`), or not at
  * all. `target.ts` evaluates the replies. On a routed network, a target may be behind a router, and is only pinged.
  */
+
+import { NEVER } from '../../base/time.js';
 import { ipFamily } from '../../wire/ip.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { bridgedNetConfig, targetsOnBridgedNet } from '../poller/bridged.js';
 import { fullPollIntervalMs, pollGraceMs } from '../poller/window.js';
 import { isUnderTest } from '../quality/witness.js';
-import { NEVER } from '../../base/time.js';
 import { nicsWithCarrier, type HealthContext } from '../state.js';
 import {
   capMissCount,

@@ -1,14 +1,15 @@
 /** Evaluates the replies of the ping targets, which are addresses that should always answer. `target-requests.ts` asks them. */
+
+import { NEVER, type Ms } from '../../base/time.js';
+import type { NodeEnvironment } from '../../environment.js';
 import { decodeArp, isArpReplyFrame, isGratuitousArp } from '../../wire/arp.js';
 import { decodeEthernet, readEtherType, ETHERTYPE_ARP } from '../../wire/ethernet.js';
 import { decodeNdp } from '../../wire/ndp.js';
 import type { PingTargetState } from '../../wire/poll-content.js';
-import { NEVER, type Ms } from '../../base/time.js';
-import type { NodeEnvironment } from '../../environment.js';
-import { countDroppedInput, type HealthContextWithoutActions } from '../state.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';
-import { recordWitnessReply } from '../quality/witness.js';
 import { missedFramesThreshold, fullPollIntervalMs, worstNetFrameLossRate } from '../poller/window.js';
+import { recordWitnessReply } from '../quality/witness.js';
+import { countDroppedInput, type HealthContextWithoutActions } from '../state.js';
 import { isDormant, isTargetAnswering, lastKnownAnswerAt, recordReply, RESOLVED_WITHIN } from './contact.js';
 import { recordEchoReply } from './pings.js';
 import { learnFromReply } from './probes.js';

@@ -5,15 +5,16 @@
  *   last append ──── 400 ms of silence ────▶ one write: vote and first acknowledgment ────▶ elected      old lease ends
  *   0                                        400                                            700          948
  */
+
 import type { Ms } from '../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
-import { policyForSkippingArbiterWrite } from './arbiter-yield.js';
-import { ARBITER_VOTER_NAME } from '../replication/cluster-state.js';
-import { leaseMs } from '../leases/lease-duration.js';
-import { isQuorum } from '../voters/quorum.js';
-import { selfVoterKey, voterKey, type ArbiterState, type MembershipContextWithoutActions } from '../state.js';
 import { bringElectionForwardTo } from '../elections/campaign.js';
 import { minElectionTimeoutMs } from '../elections/timeouts.js';
+import { leaseMs } from '../leases/lease-duration.js';
+import { ARBITER_VOTER_NAME } from '../replication/cluster-state.js';
+import { selfVoterKey, voterKey, type ArbiterState, type MembershipContextWithoutActions } from '../state.js';
+import { isQuorum } from '../voters/quorum.js';
+import { policyForSkippingArbiterWrite } from './arbiter-yield.js';
 
 /** The number of round trips in which a node sees a write, sees that no other follows, and obtains the vote. */
 const ROUND_TRIPS_TO_WIN = 3;

@@ -3,8 +3,9 @@
  * restored from a backup and may have forgotten its votes and acknowledgments. Rule A6 then requires it to be ignored,
  * until it is registered as a new voter or shows the newer state again.
  */
-import type { ArbiterCompareAndSwapToken, ArbiterRegisterResponse } from './arbiter-record.js';
+
 import { compareVersions, type StateVersion } from '../replication/cluster-state.js';
+import type { ArbiterCompareAndSwapToken, ArbiterRegisterResponse } from './arbiter-record.js';
 
 export interface LastSeenArbiterState {
   storageId: string;

@@ -3,10 +3,10 @@
  * down as usual, so that it keeps no other node from campaigning, but remembers what it knew as coordinator. Resuming is
  * as safe as the end of a stall: the term has no other coordinator, and every lease still needs new acknowledgments.
  */
+
+import { majorityLeaseEnd, resumeAsCoordinator } from '../elections/role.js';
 import { ARBITER_VOTER_NAME, compareVersions } from '../replication/cluster-state.js';
 import { mayActAsCoordinator } from '../replication/durable.js';
-import { isQuorum } from '../voters/quorum.js';
-import { majorityLeaseEnd, resumeAsCoordinator } from '../elections/role.js';
 import {
   clusterStateVersionInRecord,
   selfVoterKey,
@@ -15,6 +15,7 @@ import {
   type MembershipContextWithoutActions,
   type VoterKey,
 } from '../state.js';
+import { isQuorum } from '../voters/quorum.js';
 
 /**
  * Remembers the coordinator's state when its majority lease expires. A coordinator that has had no majority since it was

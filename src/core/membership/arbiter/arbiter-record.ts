@@ -2,6 +2,7 @@
  * The record that the arbiter stores. The arbiter is either a compare-and-swap register (a tie-breaker or etcd) or
  * a set of shared disks.
  */
+
 import {
   parseClusterState,
   parseStateVersion,

@@ -8,14 +8,15 @@
  * arbiter idle between two writes and campaign. No message is involved: only the write rate and the time of campaigning
  * change. A sole survivor whose network fails briefly therefore loses nothing.
  */
+
 import type { Cluster, Package } from '../../../config/cluster.js';
-import type { ClientReachability } from '../../health/health.js';
-import type { HealthPort } from '../../health/membership-port.js';
 import { memoizeByObject } from '../../base/computed-once.js';
 import type { Ms } from '../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
-import { replyTimeoutMs, type ArbiterState, type MembershipContextWithoutActions } from '../state.js';
+import type { ClientReachability } from '../../health/health.js';
+import type { HealthPort } from '../../health/membership-port.js';
 import { minElectionTimeoutMs } from '../elections/timeouts.js';
+import { replyTimeoutMs, type ArbiterState, type MembershipContextWithoutActions } from '../state.js';
 
 /**
  * The gap, in heartbeat intervals, that a coordinator that cannot reach clients leaves between its arbiter writes. It

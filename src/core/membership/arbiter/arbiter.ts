@@ -3,39 +3,18 @@
  * behalf. Only one request is awaited at a time. An unanswered request counts for nothing, and the key is then read
  * again.
  */
+
 import { FAR_FUTURE, NEVER, type Ms } from '../../base/time.js';
-import type { Input } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
-import { advanceCommit } from '../replication/commit.js';
-import {
-  arbiterTimeoutMs,
-  hastenElection,
-  isAckTooLateToServe,
-  isArbiterSlow,
-  isRacingOwnLease,
-  isSlowArbiterDecisive,
-  wasLastAnswerSlow,
-  writePolicyForLatency,
-} from './arbiter-latency.js';
-import { hasSuspendedOffice, resumeOffice } from './arbiter-pause.js';
-import { snapshotArbiter, describeArbiterRollback } from './arbiter-memory.js';
-import {
-  parseArbiterRecord,
-  type ArbiterRecord,
-  type ArbiterRequest,
-  type ArbiterRegisterResponse,
-} from './arbiter-record.js';
-import {
-  diskReadToArbiterResponse,
-  writeToRefreshOwnDiskBlock,
-  initialDiskArbiterState,
-  buildDiskWrite,
-} from './disk-arbiter.js';
-import { ARBITER_VOTER_NAME, compareVersions, type ClusterState } from '../replication/cluster-state.js';
-import { isRecordOnDisk, mayActAsCoordinator } from '../replication/durable.js';
+import type { Input } from '../../input.js';
+import { resetElectionTimer, postponeElectionUntil, bringElectionForwardTo } from '../elections/campaign.js';
 import { followHigherTerm } from '../elections/role.js';
-import { isQuorum, isVoter } from '../voters/quorum.js';
-import { isArbiterUnusedByCoordinators } from './arbiter-yield.js';
+import { minElectionTimeoutMs } from '../elections/timeouts.js';
+import { adoptClusterState } from '../replication/adoption.js';
+import { ARBITER_VOTER_NAME, compareVersions, type ClusterState } from '../replication/cluster-state.js';
+import { advanceCommit } from '../replication/commit.js';
+import { ackReceived } from '../replication/coordinator-progress.js';
+import { isRecordOnDisk, mayActAsCoordinator } from '../replication/durable.js';
 import {
   randomHexWords,
   replyTimeoutMs,
@@ -50,10 +29,32 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from '../state.js';
-import { resetElectionTimer, postponeElectionUntil, bringElectionForwardTo } from '../elections/campaign.js';
-import { minElectionTimeoutMs } from '../elections/timeouts.js';
-import { adoptClusterState } from '../replication/adoption.js';
-import { ackReceived } from '../replication/coordinator-progress.js';
+import { isQuorum, isVoter } from '../voters/quorum.js';
+import {
+  arbiterTimeoutMs,
+  hastenElection,
+  isAckTooLateToServe,
+  isArbiterSlow,
+  isRacingOwnLease,
+  isSlowArbiterDecisive,
+  wasLastAnswerSlow,
+  writePolicyForLatency,
+} from './arbiter-latency.js';
+import { snapshotArbiter, describeArbiterRollback } from './arbiter-memory.js';
+import { hasSuspendedOffice, resumeOffice } from './arbiter-pause.js';
+import {
+  parseArbiterRecord,
+  type ArbiterRecord,
+  type ArbiterRequest,
+  type ArbiterRegisterResponse,
+} from './arbiter-record.js';
+import { isArbiterUnusedByCoordinators } from './arbiter-yield.js';
+import {
+  diskReadToArbiterResponse,
+  writeToRefreshOwnDiskBlock,
+  initialDiskArbiterState,
+  buildDiskWrite,
+} from './disk-arbiter.js';
 
 /**
  * The maximum interval between writes to the etcd arbiter. Without them, nobody would notice that writes fail until a

@@ -10,6 +10,9 @@
  * delayed write is harmless. The node that abandoned it does not count it, and the others see a competitor that either
  * has an old term or lacks a majority.
  */
+
+import { NEVER } from '../../base/time.js';
+import type { NodeEnvironment } from '../../environment.js';
 import {
   compareVersions,
   parseClusterState,
@@ -17,16 +20,7 @@ import {
   type ClusterState,
   type StateVersion,
 } from '../replication/cluster-state.js';
-import type {
-  ArbiterFailureReason,
-  ArbiterDiskBlock,
-  DiskRequest,
-  ArbiterDiskReadResult,
-  ArbiterRegisterResponse,
-} from './arbiter-record.js';
 import { isRecordOnDisk } from '../replication/durable.js';
-import { isVoter } from '../voters/quorum.js';
-import { NEVER } from '../../base/time.js';
 import {
   selfVoter,
   clusterStateVersionInRecord,
@@ -36,7 +30,14 @@ import {
   type DiskArbiterLocalState,
   type MembershipContextWithoutActions,
 } from '../state.js';
-import type { NodeEnvironment } from '../../environment.js';
+import { isVoter } from '../voters/quorum.js';
+import type {
+  ArbiterFailureReason,
+  ArbiterDiskBlock,
+  DiskRequest,
+  ArbiterDiskReadResult,
+  ArbiterRegisterResponse,
+} from './arbiter-record.js';
 
 type DiskWriteRequest = Extract<DiskRequest, { ask: 'put' }>;
 type Blocks = ArbiterDiskReadResult['blocks'];

@@ -3,11 +3,12 @@
  * Its voters were other servers or other disks, so no node can vote under that state, and no new cluster is formed
  * while it exists (rule P3). A node without state leaves it alone, and an operator must clear the arbiter.
  */
-import { mayAdoptClusterState } from './arbiter.js';
-import { ARBITER_VOTER_NAME } from '../replication/cluster-state.js';
+
 import { nodesBlockingFormation } from '../elections/formation.js';
-import { voterNames } from '../voters/quorum.js';
+import { ARBITER_VOTER_NAME } from '../replication/cluster-state.js';
 import type { MembershipContextWithoutActions } from '../state.js';
+import { voterNames } from '../voters/quorum.js';
+import { mayAdoptClusterState } from './arbiter.js';
 
 export interface FormerCluster {
   nodes: string[];

@@ -1,4 +1,5 @@
 /** Owns what this node must still allow for since its host booted. `boot.ts` keeps a copy for the next daemon. */
+
 import type { Ms } from '../../base/time.js';
 
 export interface BootState {

@@ -5,17 +5,18 @@
  * A boot empties the run directory, and a restart of the daemon does not. The mark in that directory lets a restarted
  * daemon continue the wait of its predecessor, and remain a newcomer (rule O9).
  */
+
 import type { Ms } from '../../base/time.js';
+import { hasVotingArbiter } from '../../configured/arbiter-location.js';
 import type { Input } from '../../input.js';
-import { ARBITER_VOTER_NAME, type ClusterState } from '../replication/cluster-state.js';
-import { nodesForcedWithoutThisNode } from './histories.js';
 import { renewAndGetLeaseEnd } from '../leases/lease.js';
+import { ARBITER_VOTER_NAME, type ClusterState } from '../replication/cluster-state.js';
+import { selfVoterKey, type MembershipContext, type MembershipContextWithoutActions } from '../state.js';
 import { isQuorum } from '../voters/quorum.js';
 import { isArbiterReached } from '../voters/reachable-voters.js';
-import { selfVoterKey, type MembershipContext, type MembershipContextWithoutActions } from '../state.js';
 import { eligibleNodeNames } from '../voters/voters.js';
-import { hasVotingArbiter } from '../../configured/arbiter-location.js';
 import { startedAsNewcomer, machineRolledBack, hostBooted, joinedCluster, newcomerMetPeer } from './boot-state.js';
+import { nodesForcedWithoutThisNode } from './histories.js';
 
 /** The content of `boot.json` in the run directory. */
 interface BootMark {

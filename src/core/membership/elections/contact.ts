@@ -2,6 +2,7 @@
  * Owns what this node knows of its contact with a coordinator. An append sets all three times, but they differ after a
  * start, a departure and a change of role, so none can replace another.
  */
+
 import { NEVER, type Ms } from '../../base/time.js';
 
 export interface CoordinatorContact {

@@ -1,9 +1,13 @@
 /** Forms a new cluster, and lets an operator force a cluster to run without its majority (rule P3). */
-import type { Cause } from '../../reporting/cause.js';
+
+import { NEVER } from '../../base/time.js';
+import { hasVotingArbiter } from '../../configured/arbiter-location.js';
+import { firstTermOfNewRange, TERMS_PER_RANGE, TERMS_PER_SECOND } from '../../configured/term-ranges.js';
 import type { NodeEnvironment } from '../../environment.js';
+import type { Cause } from '../../reporting/cause.js';
 import { arbiterVoterKey, initializeArbiter, canArbiterVote } from '../arbiter/arbiter.js';
-import { endBootWait, votersAwaitedAfterBoot } from './boot.js';
 import { localConfigDigestAndLeaseExpiry } from '../leases/lease-config.js';
+import { adoptClusterState } from '../replication/adoption.js';
 import {
   ARBITER_VOTER_NAME,
   compareVersions,
@@ -14,10 +18,7 @@ import {
   type Voter,
 } from '../replication/cluster-state.js';
 import { isRecordOnDisk } from '../replication/durable.js';
-import { becomeFollower, majorityLeaseEnd } from './role.js';
-import { isQuorum } from '../voters/quorum.js';
 import { inlineOrChunkClusterState } from '../replication/outbox.js';
-import { NEVER } from '../../base/time.js';
 import {
   otherNodeNames,
   packageNames,
@@ -28,10 +29,10 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from '../state.js';
-import { firstTermOfNewRange, TERMS_PER_RANGE, TERMS_PER_SECOND } from '../../configured/term-ranges.js';
-import { hasVotingArbiter } from '../../configured/arbiter-location.js';
+import { isQuorum } from '../voters/quorum.js';
+import { endBootWait, votersAwaitedAfterBoot } from './boot.js';
 import { bringElectionForwardTo, sentFoundingState, endStartWait } from './campaign.js';
-import { adoptClusterState } from '../replication/adoption.js';
+import { becomeFollower, majorityLeaseEnd } from './role.js';
 
 const NO_ORDERS: OperatorOverrides = { clusterHalted: false, haltedNodes: [], removedNodes: [], packages: {} };
 

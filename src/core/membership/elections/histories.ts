@@ -2,14 +2,15 @@
  * Keeps the histories that a forced start leaves behind in separate terms (rule E12), and separates those that already
  * share one (rule E13).
  */
-import { firstTermOfNewRange } from '../../configured/term-ranges.js';
-import type { Ms } from '../../base/time.js';
+
 import { isDeepEqual } from '../../base/equality.js';
+import type { Ms } from '../../base/time.js';
+import { firstTermOfNewRange } from '../../configured/term-ranges.js';
 import { compareVersions, isAfterForce, type ClusterState } from '../replication/cluster-state.js';
 import type { CoordinatorState, MembershipContext, MembershipContextWithoutActions } from '../state.js';
+import { scheduleElectionAt } from './campaign.js';
 import { forgetRivalCoordinator, noteRivalCoordinator } from './rival.js';
 import { followHigherTerm } from './role.js';
-import { scheduleElectionAt } from './campaign.js';
 
 /** The time, in units of `nodeTimeout`, in which the node whose history should win gets itself elected. */
 const HEAD_START_TIMEOUTS = 3;

@@ -1,4 +1,5 @@
 /** Derives the waits of an election from the configuration. */
+
 import type { Ms } from '../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 

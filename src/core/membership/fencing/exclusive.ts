@@ -2,15 +2,16 @@
  * Determines which nodes may still be using the storage of an exclusive package (rules X1 to X3). Neither a clean
  * shutdown nor an expired lease proves that a node has stopped using a disk.
  */
-import { memoizeByObject } from '../../base/computed-once.js';
+
 import type { Cluster, Package } from '../../../config/cluster.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import { FAR_FUTURE, type Ms } from '../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { FenceWait } from '../../reporting/reason.js';
-import type { Placement } from '../replication/cluster-state.js';
-import { fenceAgentName, fenceAgentsForNode, storageFencingMethod } from './fence-agent.js';
 import { safeWaitForLeaseExpiryMs } from '../leases/lease-duration.js';
+import type { Placement } from '../replication/cluster-state.js';
 import type { MembershipPeer, MembershipState } from '../state.js';
+import { fenceAgentName, fenceAgentsForNode, storageFencingMethod } from './fence-agent.js';
 
 /**
  * The number of watchdog timeouts that can pass before the watchdog reboots the node. A stalled daemon may feed the

@@ -2,11 +2,12 @@
  * Determines which executable fences or unfences a node, and with what input. Fence agents get their parameters on
  * stdin, never on the command line.
  */
-import type { RunAgentOptions } from '../../action.js';
+
 import type { Cluster, FenceAgent } from '../../../config/cluster.js';
+import type { RunAgentOptions } from '../../action.js';
 import type { Ms } from '../../base/time.js';
-import type { FenceAgentMetadata } from '../../input.js';
 import { secretValues, secretsInArgument, secretsInCommand } from '../../configured/secret.js';
+import type { FenceAgentMetadata } from '../../input.js';
 
 export type FenceAction = FenceAgent['action'] | 'on' | 'monitor';
 

@@ -2,13 +2,15 @@
  * Runs one operation that fences or unfences a node. The node's agents run one at a time, in configuration order (rule
  * C6c).
  */
-import { backOffDelayMs } from '../../base/back-off.js';
-import type { Action } from '../../action.js';
+
 import type { FenceAgent } from '../../../config/cluster.js';
-import { logEvent, lastOutputLineAsErrorSuffix, recordDecision } from '../../reporting/journal.js';
+import type { Action } from '../../action.js';
+import { backOffDelayMs } from '../../base/back-off.js';
 import type { Ms } from '../../base/time.js';
-import type { AgentOutcome } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
+import type { AgentOutcome } from '../../input.js';
+import { logEvent, lastOutputLineAsErrorSuffix, recordDecision } from '../../reporting/journal.js';
+import type { CoordinatorState, MembershipState } from '../state.js';
 import { holdsExclusiveStorage, storageFenceAgentNames } from './exclusive.js';
 import {
   fenceAgentName,
@@ -19,7 +21,6 @@ import {
   storageFencingMethod,
 } from './fence-agent.js';
 import type { FenceOperation } from './fence-state.js';
-import type { CoordinatorState, MembershipState } from '../state.js';
 
 /** The delay after the first round in which every agent failed. It doubles after each further round. */
 const RETRY_MS: Ms = 2000;

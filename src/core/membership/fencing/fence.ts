@@ -5,15 +5,16 @@
  *               ▲           │ every agent failed
  *               └─back-off──┘
  */
+
 import type { Package } from '../../../config/cluster.js';
+import { findPackage } from '../../base/lookup.js';
 import type { Ms } from '../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
-import type { ClusterState, FenceRecord } from '../replication/cluster-state.js';
 import type { MembershipStatus } from '../../status.js';
-import { fenceAgentName, fenceAgentsForNode } from './fence-agent.js';
+import type { ClusterState, FenceRecord } from '../replication/cluster-state.js';
 import type { MembershipState, MembershipContextWithoutActions } from '../state.js';
+import { fenceAgentName, fenceAgentsForNode } from './fence-agent.js';
 import type { FenceOperation } from './fence-state.js';
-import { findPackage } from '../../base/lookup.js';
 
 /**
  * Returns the time until which heartbeats from a fenced node may predate the fencing. Trusting them would make the node

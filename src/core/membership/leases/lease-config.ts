@@ -9,6 +9,7 @@
  * This procedure is for manually edited files. A file applied with `baton apply` needs no waiting (see `apply-config.ts`
  * and the reconfig stage).
  */
+
 import type { Timing } from '../../../config/cluster.js';
 import type { Ms } from '../../base/time.js';
 import {
@@ -19,11 +20,11 @@ import {
   type ConfigTextId,
 } from '../../configured/revision.js';
 import type { NodeEnvironment } from '../../environment.js';
-import { compareVersions, type ClusterState, type StateVersion } from '../replication/cluster-state.js';
 import { watchdogTimeoutForPlacement } from '../fencing/exclusive.js';
-import { leaseMs, safeWaitForLeaseExpiryMs } from './lease-duration.js';
-import type { MembershipState } from '../state.js';
+import { compareVersions, type ClusterState, type StateVersion } from '../replication/cluster-state.js';
 import { withRevisionResumed, withRevisionSuspended } from '../replication/suspended-revision.js';
+import type { MembershipState } from '../state.js';
+import { leaseMs, safeWaitForLeaseExpiryMs } from './lease-duration.js';
 
 /** Returns T(L) for these timing settings: the time after which the longest lease has certainly expired. */
 function leaseExpiryBoundMs(timing: Timing): Ms {

@@ -2,8 +2,9 @@
  * The timing settings from which lease durations and expiry bounds are computed. This file is kept free of stage
  * dependencies, because the configuration's timing rules use it too.
  */
-import { MAX_CLOCK_RATE_ERROR } from '../../wire/clock.js';
+
 import type { Ms } from '../../base/time.js';
+import { MAX_CLOCK_RATE_ERROR } from '../../wire/clock.js';
 
 interface Bounds {
   nodeTimeoutMs: Ms;

@@ -1,4 +1,5 @@
 /** Answers what a placement orders one node to do with its package. */
+
 import type { Placement, StateVersion } from '../replication/cluster-state.js';
 import { moveOf } from './move.js';
 

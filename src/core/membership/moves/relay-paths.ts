@@ -2,6 +2,7 @@
  * Owns the known obstacles to relayed moves. The paths whose last test failed serve only the status and the answers to
  * operators. No decision depends on them, because every move tests its paths again (`takeover/relay/path-test.ts`).
  */
+
 import type { Package } from '../../../config/cluster.js';
 import type { Ms } from '../../base/time.js';
 import { ipFamily, isLinkLocal } from '../../wire/ip.js';

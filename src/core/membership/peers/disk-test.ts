@@ -2,10 +2,11 @@
  * Rewrites the unchanged durable record at intervals, because a quiet cluster would otherwise find a broken disk only
  * when a failover needs a vote. No message waits for such a write, so its failure costs no lease.
  */
+
 import type { Input } from '../../input.js';
+import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { isRecordOnDisk } from '../replication/durable.js';
 import type { MembershipContext } from '../state.js';
-import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { DISK_TEST_TIMEOUT_MS, diskTestBegan, diskWriteEnded, diskTestFailed } from './fitness-state.js';
 
 /** The ID of every test write. It is below that of any real write, so its result confirms none of those. */

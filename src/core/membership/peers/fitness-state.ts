@@ -2,6 +2,7 @@
  * Owns what this node has found out about its own fitness to run packages, most of which its heartbeats report. An
  * optional list is absent instead of empty.
  */
+
 import type { DecisionInputs } from '../../base/equality.js';
 import type { Ms } from '../../base/time.js';
 import type { Revision } from '../../configured/revision.js';

@@ -1,15 +1,18 @@
 /** Publishes this node's heartbeat header, and stores the headers that the peers send. */
+
+import { memoizeByObject } from '../../base/computed-once.js';
+import { isDeepEqual, type DecisionInputs } from '../../base/equality.js';
+import { NEVER } from '../../base/time.js';
+import type { AcceptedHeartbeat } from '../../environment.js';
+import type { HealthPort } from '../../health/membership-port.js';
 import { decodeCapabilities, encodeCapabilities, NO_CAPABILITIES } from '../../wire/capabilities.js';
 import { decodeHealthFlags, encodeHealthFlags, NO_HEALTH_FLAGS } from '../../wire/health-flags.js';
 import { decodeHeartbeatHeader, encodeHeartbeatHeader, type HeartbeatHeader } from '../../wire/heartbeat-header.js';
 import { PART_KIND } from '../../wire/part.js';
-import { isDeepEqual, type DecisionInputs } from '../../base/equality.js';
-import { memoizeByObject } from '../../base/computed-once.js';
-import type { HealthPort } from '../../health/membership-port.js';
-import type { AcceptedHeartbeat } from '../../environment.js';
+import { epochForNode } from '../moves/order.js';
+import { compareVersions, type ClusterState } from '../replication/cluster-state.js';
 import { mayActAsCoordinator } from '../replication/durable.js';
-import { localHealthFlags } from './node-fitness.js';
-import { NEVER } from '../../base/time.js';
+import { forgetChunksFrom } from '../replication/follower-state.js';
 import {
   countDroppedInput,
   otherNodeNames,
@@ -18,10 +21,8 @@ import {
   type MembershipState,
   type MembershipContextWithoutActions,
 } from '../state.js';
-import { compareVersions, type ClusterState } from '../replication/cluster-state.js';
-import { epochForNode } from '../moves/order.js';
 import { headerWasBuilt } from './fitness-state.js';
-import { forgetChunksFrom } from '../replication/follower-state.js';
+import { localHealthFlags } from './node-fitness.js';
 
 /**
  * Updates the header that this node sends with every heartbeat. Rule P1: it is built only from the state that is on

@@ -3,12 +3,13 @@
  * failed interface, for example because of a lock, or its virtual IPs wait for the host's network scripts. Placement
  * still counts it as up, so that neither moves a package.
  */
+
 import { isDeepEqual } from '../../base/equality.js';
-import type { HealthPort } from '../../health/membership-port.js';
 import type { NodeEnvironment } from '../../environment.js';
-import { publishHeartbeatHeader } from './heartbeat-header.js';
+import type { HealthPort } from '../../health/membership-port.js';
 import type { MembershipContextWithoutActions, MembershipState } from '../state.js';
 import { reportStrandedNets } from './fitness-state.js';
+import { publishHeartbeatHeader } from './heartbeat-header.js';
 
 /** Records this node's stranded networks, as indexes into its list of networks, and puts them into its heartbeats. */
 export function setStrandedNets(context: MembershipContextWithoutActions, health: HealthPort, nets: number[]): void {

@@ -1,4 +1,5 @@
 /** Adopts a cluster state that comes from a coordinator, a founder, the arbiter or a forced start. */
+
 import { abandonRole } from '../elections/role.js';
 import { clusterStateVersionInRecord, type MembershipContext } from '../state.js';
 import { compareVersions, type ClusterState } from './cluster-state.js';

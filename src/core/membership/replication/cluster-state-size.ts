@@ -1,4 +1,5 @@
 /** Estimates the maximum size of a cluster state, which a fixed-size storage area must have room for. */
+
 import type { Cluster } from '../../../config/cluster.js';
 import { ARBITER_VOTER_NAME, type ClusterState, type OperatorOverrides, type StateVersion } from './cluster-state.js';
 

@@ -2,9 +2,10 @@
  * Defines the cluster state, the replicated record of everything that the cluster has decided. Only the coordinator
  * writes it, and it is always replicated as a whole.
  */
+
+import { isRecord, isText, isTexts } from '../../base/guards.js';
 import type { RevisionOrigin, Revision } from '../../configured/revision.js';
 import { TERMS_PER_RANGE } from '../../configured/term-ranges.js';
-import { isRecord, isText, isTexts } from '../../base/guards.js';
 
 /**
  * The version of a cluster state. Versions are ordered by term, then by revision. (−1, 0) is the blank version of a

@@ -1,6 +1,10 @@
 /** Lets the coordinator write the next version of the cluster state, and commits it once a quorum has stored it. */
+
 import { assert } from '../../base/assert.js';
 import type { Cause } from '../../reporting/cause.js';
+import { moveOf } from '../moves/move.js';
+import { clusterStateVersionInRecord, type CoordinatorState, type VoterKey, type MembershipContext } from '../state.js';
+import { isQuorum, voterNames } from '../voters/quorum.js';
 import {
   BLANK_VERSION,
   compareVersions,
@@ -9,11 +13,8 @@ import {
   type Placement,
   type StateVersion,
 } from './cluster-state.js';
-import { updateDurableRecord } from './durable.js';
-import { isQuorum, voterNames } from '../voters/quorum.js';
-import { clusterStateVersionInRecord, type CoordinatorState, type VoterKey, type MembershipContext } from '../state.js';
-import { moveOf } from '../moves/move.js';
 import { roundBecameDue, versionCommitted, versionProposed } from './coordinator-progress.js';
+import { updateDurableRecord } from './durable.js';
 
 /** Creates the next version of the cluster state. It is sent to all nodes while it is being stored locally. */
 export function appendClusterState(

@@ -2,6 +2,7 @@
  * Owns a coordinator's rounds, commits and lease bounds. These values prevent split brain, so the rest of the stage can
  * only read them. They are fields of `CoordinatorState`, beside those that other mechanisms keep for the time in office.
  */
+
 import { FAR_FUTURE, NEVER, type Ms } from '../../base/time.js';
 import type { Cause } from '../../reporting/cause.js';
 import type { AnsweredMessageId } from '../../wire/membership-message.js';

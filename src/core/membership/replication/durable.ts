@@ -3,11 +3,14 @@
  * on it is sent before the write completes. A failed write is retried every second, and meanwhile this node sends
  * only what rules D1 and D2 allow.
  */
+
 import { assert } from '../../base/assert.js';
 import { FAR_FUTURE, type Ms } from '../../base/time.js';
-import type { Input } from '../../input.js';
 import type { NodeEnvironment } from '../../environment.js';
-import { parseClusterState, parseStateVersion, parseVoter } from './cluster-state.js';
+import type { Input } from '../../input.js';
+import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
+import { postponeElectionUntil } from '../elections/campaign.js';
+import { minElectionTimeoutMs } from '../elections/timeouts.js';
 import {
   generateStorageId,
   selfVoter,
@@ -16,10 +19,8 @@ import {
   type MembershipContext,
   type MembershipContextWithoutActions,
 } from '../state.js';
-import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
-import { postponeElectionUntil } from '../elections/campaign.js';
+import { parseClusterState, parseStateVersion, parseVoter } from './cluster-state.js';
 import { writeRequested, writeSucceeded, writeFailed } from './storage-state.js';
-import { minElectionTimeoutMs } from '../elections/timeouts.js';
 
 /** The longest write, in multiples of `nodeTimeout`, that elections allow for. A disk that was frozen is not slow. */
 const SLOW_WRITE_MAX_TIMEOUTS = 5;

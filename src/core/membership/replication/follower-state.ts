@@ -1,4 +1,5 @@
 /** Owns what a follower has received from its coordinator, and what it owes in reply. */
+
 import type { Ms } from '../../base/time.js';
 import { retainEntries } from '../../configured/removed-names.js';
 import type { AnsweredMessageId, StateChunkMessage } from '../../wire/membership-message.js';

@@ -1,4 +1,7 @@
 /** The outbox for all membership messages. No message leaves before the state that it depends on is on disk (rule P1). */
+
+import { memoizeByObject } from '../../base/computed-once.js';
+import type { HealthPort } from '../../health/membership-port.js';
 import {
   serializeClusterState,
   encodeMembershipMessage,
@@ -7,11 +10,9 @@ import {
   type ClusterStateAttachment,
   type MembershipMessage,
 } from '../../wire/membership-message.js';
-import type { HealthPort } from '../../health/membership-port.js';
-import type { ClusterState } from './cluster-state.js';
-import { packageNames, type MembershipState, type MembershipContext } from '../state.js';
 import type { HeartbeatPart } from '../../wire/part.js';
-import { memoizeByObject } from '../../base/computed-once.js';
+import { packageNames, type MembershipState, type MembershipContext } from '../state.js';
+import type { ClusterState } from './cluster-state.js';
 import { addToOutbox, takeSendableMessages } from './outgoing-messages.js';
 
 /** The same cluster state is sent to every peer, and again until each has stored it. */

@@ -3,11 +3,12 @@
  * that every node can report them even after a restart or the loss of the deciding coordinator. Packages placed for the
  * same reason share one entry, because a lost node may have run hundreds. Older daemons ignore the reasons.
  */
+
 import type { Cluster } from '../../../config/cluster.js';
 import { memoizeByObject } from '../../base/computed-once.js';
-import type { ClusterState, Placement, PlacementReason } from './cluster-state.js';
-import { clusterStateBytesMax } from './cluster-state-size.js';
 import { isListed } from '../../base/lookup.js';
+import { clusterStateBytesMax } from './cluster-state-size.js';
+import type { ClusterState, Placement, PlacementReason } from './cluster-state.js';
 
 const TEXT_MAX = 200;
 /** The evidence for these moves ends when the package stops, so without its reason it would start again on the same node. */

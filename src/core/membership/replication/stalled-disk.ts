@@ -1,9 +1,10 @@
 /** Keeps the active node in office while its own disk hangs or fails, as long as nothing has to move (rule D2). */
-import { compareVersions, type ClusterState } from './cluster-state.js';
-import { isRecordOnDisk } from './durable.js';
+
 import { runsAnyPackage } from '../elections/active-nodes.js';
 import type { CoordinatorState, CoordinatorWork, MembershipContextWithoutActions } from '../state.js';
 import { reachesMajority } from '../voters/reachable-voters.js';
+import { compareVersions, type ClusterState } from './cluster-state.js';
+import { isRecordOnDisk } from './durable.js';
 
 export function decideWhetherToOutlastDisk(
   context: MembershipContextWithoutActions,

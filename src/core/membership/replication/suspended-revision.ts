@@ -2,6 +2,7 @@
  * Rule F15: keeps a revision in the cluster state while the coordinator has only an older file. The revision is
  * suspended, and a coordinator that runs it resumes it with the state that the older file has no place for.
  */
+
 import type { ClusterState } from './cluster-state.js';
 
 /**

@@ -1,10 +1,11 @@
 /** Determines which voters this node can reach now, and whether they are a majority. */
+
+import { NEVER } from '../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { canArbiterVote } from '../arbiter/arbiter.js';
 import { ARBITER_VOTER_NAME, type ClusterState } from '../replication/cluster-state.js';
-import { isQuorum } from './quorum.js';
-import { NEVER } from '../../base/time.js';
 import type { MembershipContextWithoutActions, MembershipState, VoterKey } from '../state.js';
+import { isQuorum } from './quorum.js';
 
 /** Returns whether the voters that this node can reach form a majority without the nodes in `except`. */
 export function reachesMajority(

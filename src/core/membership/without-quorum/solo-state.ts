@@ -1,4 +1,5 @@
 /** Owns what a node with `quorum: none` has concluded about its peer's absence and its own isolation. */
+
 import type { Ms } from '../../base/time.js';
 import { ISOLATION } from '../../wire/health-flags.js';
 

@@ -1,10 +1,11 @@
 /** Interprets a package's health check results on the nodes that may run it. */
+
 import type { Package } from '../../../config/cluster.js';
 import { passesRequiredChecks, type PackageCheckResult } from '../../health/health.js';
-import type { PackageStatus } from '../../status.js';
 import type { Reason } from '../../reporting/reason.js';
-import type { NodeSnapshot } from '../state.js';
 import type { Wording } from '../../reporting/wording.js';
+import type { PackageStatus } from '../../status.js';
+import type { NodeSnapshot } from '../state.js';
 
 type Nodes = { nodes: Record<string, Pick<NodeSnapshot, 'health' | 'checks'>>; wording: Wording };
 

@@ -1,5 +1,7 @@
 /** Chooses the best node for a package, according to its dependencies, node priorities and failover policy. */
+
 import type { Reason } from '../../reporting/reason.js';
+import type { NodeSnapshot, ClusterSnapshot } from '../state.js';
 import {
   findBlocker,
   lossyNetsOf,
@@ -10,7 +12,6 @@ import {
 import { countGroupMembersOn, whyGroupCannotRunOnNode, dependencyGroup } from './group.js';
 import { assumedPriority } from './priorities.js';
 import { findFailedTest } from './readiness-tests.js';
-import type { NodeSnapshot, ClusterSnapshot } from '../state.js';
 
 /** Returns the best of these nodes, and the reasons why the ineligible ones were rejected. */
 export function chooseBestNode(

@@ -1,4 +1,5 @@
 /** Determines which nodes can receive a package and, for the others, why not. */
+
 import type { Package } from '../../../config/cluster.js';
 import { memoizeByObject } from '../../base/computed-once.js';
 import type { LossyNet } from '../../health/health.js';
@@ -9,11 +10,11 @@ import type {
   Placement,
 } from '../../membership/replication/cluster-state.js';
 import type { Reason } from '../../reporting/reason.js';
+import type { ClusterSnapshot } from '../state.js';
 import { bansOf } from './bans.js';
 import { findCheckFailure, unmetRequiredCheck } from './check-results.js';
 import { findLock } from './locks.js';
 import { findFailedTest, findWeightedFault, missingRoutesOf } from './readiness-tests.js';
-import type { ClusterSnapshot } from '../state.js';
 
 export type Placements = Record<string, Placed>;
 

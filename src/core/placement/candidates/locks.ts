@@ -2,15 +2,16 @@
  * Identifies the lock on a package or node. Locks are stored in the cluster state, where the coordinator counts their
  * remaining time down, so that no clocks need to be compared.
  */
+
 import type { Ms } from '../../base/time.js';
 import {
   formatStateVersion,
   type OperatorLock,
   type OperatorOverrides,
 } from '../../membership/replication/cluster-state.js';
+import type { Reason } from '../../reporting/reason.js';
 import type { LockStatus } from '../../status.js';
 import type { PlacementStageContext, ClusterSnapshot } from '../state.js';
-import type { Reason } from '../../reporting/reason.js';
 
 export type LockKey = `${'package' | 'node'} ${string}`;
 

@@ -2,15 +2,16 @@
  * Tracks whether each of a package's nodes is ready to run it. Every node reports to the others which scripts, units,
  * agents, users and mount points it has.
  */
+
 import type { Package } from '../../../config/cluster.js';
-import { decodePrerequisites, encodePrerequisites } from '../../wire/prerequisites.js';
-import { PART_KIND } from '../../wire/part.js';
-import { sendToPeer } from '../../health/health.js';
-import { NEVER, type Ms } from '../../base/time.js';
-import type { PackagePrerequisites, Input } from '../../input.js';
-import { countDroppedInput, type PlacementStageContext, type ClusterSnapshot } from '../state.js';
 import { findPackage } from '../../base/lookup.js';
+import { NEVER, type Ms } from '../../base/time.js';
+import { sendToPeer } from '../../health/health.js';
+import type { PackagePrerequisites, Input } from '../../input.js';
 import type { Reason } from '../../reporting/reason.js';
+import { PART_KIND } from '../../wire/part.js';
+import { decodePrerequisites, encodePrerequisites } from '../../wire/prerequisites.js';
+import { countDroppedInput, type PlacementStageContext, type ClusterSnapshot } from '../state.js';
 
 /** The interval at which the report is repeated, because it is not acknowledged and a restarted daemon has lost it. */
 const REPORT_INTERVAL_MS: Ms = 5000;

@@ -1,11 +1,12 @@
 /** Ranks a package's nodes by effective priority, which is `nodePriorities` plus the weights of the health checks. */
+
 import type { HealthCheck, Package } from '../../../config/cluster.js';
-import { effectivePriority, weightedChecks } from '../../health/health.js';
-import type { PackageStatus } from '../../status.js';
-import type { Outranked } from '../../reporting/reason.js';
-import type { NodeSnapshot } from '../state.js';
-import type { Wording } from '../../reporting/wording.js';
 import { destinationOfCheck, traitsOfCheck } from '../../configured/check-kinds.js';
+import { effectivePriority, weightedChecks } from '../../health/health.js';
+import type { Outranked } from '../../reporting/reason.js';
+import type { Wording } from '../../reporting/wording.js';
+import type { PackageStatus } from '../../status.js';
+import type { NodeSnapshot } from '../state.js';
 
 type Nodes = { nodes: Record<string, Pick<NodeSnapshot, 'health' | 'checks'>>; wording: Wording };
 

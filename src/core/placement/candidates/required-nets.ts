@@ -1,4 +1,5 @@
 /** Determines the networks that must work on a node for a package to run there. */
+
 import type { Cluster, Package } from '../../../config/cluster.js';
 import { clientNetsByPackage } from '../../configured/client-nets.js';
 import type { ClusterState } from '../../membership/replication/cluster-state.js';

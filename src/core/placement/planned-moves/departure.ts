@@ -2,15 +2,16 @@
  * Implements an orderly stop, in which this node hands its packages to other nodes and waits for that as long as it
  * makes sense.
  */
-import { logEvent } from '../../reporting/journal.js';
+
+import { findPackage } from '../../base/lookup.js';
 import type { Ms } from '../../base/time.js';
 import * as membership from '../../membership/membership.js';
+import { logEvent } from '../../reporting/journal.js';
 import { chooseBestNode } from '../candidates/choice.js';
-import { buildClusterSnapshot } from '../snapshot.js';
 import { totalMoveDelayFromProgramsMs } from '../programs.js';
-import { totalMoveDelayFromDrainsMs } from './relayed-move.js';
+import { buildClusterSnapshot } from '../snapshot.js';
 import type { PlacementStageContext } from '../state.js';
-import { findPackage } from '../../base/lookup.js';
+import { totalMoveDelayFromDrainsMs } from './relayed-move.js';
 
 const DEPARTURE_TIMEOUT_MS: Ms = 5000;
 

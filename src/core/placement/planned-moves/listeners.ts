@@ -5,11 +5,12 @@
  *
  * Any of these messages may be lost, so each is repeated while it applies and expires when it stops arriving.
  */
-import { PART_KIND } from '../../wire/part.js';
-import { decodeMoveWarning, encodeMoveWarning, type MoveWarningMessage } from '../../wire/move-warning.js';
-import { sendToPeer } from '../../health/health.js';
+
 import { NEVER, type Ms } from '../../base/time.js';
+import { sendToPeer } from '../../health/health.js';
 import type { Input } from '../../input.js';
+import { decodeMoveWarning, encodeMoveWarning, type MoveWarningMessage } from '../../wire/move-warning.js';
+import { PART_KIND } from '../../wire/part.js';
 import {
   countDroppedInput,
   type PlacementStageContext,

@@ -1,19 +1,20 @@
 /** Holds the answer to an operator's move until clients are served on the new node, or the package has moved back. */
+
 import type { Package } from '../../../config/cluster.js';
-import { causeTraits } from '../../reporting/placement-causes.js';
-import type { Ms } from '../../base/time.js';
 import { findPackage } from '../../base/lookup.js';
-import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';
+import type { Ms } from '../../base/time.js';
 import { placementReasons } from '../../membership/membership.js';
-import { maxMoveDelayFromProgramsMs } from '../programs.js';
-import { isRunningOnNode } from '../requests/request-planning.js';
-import type { ClusterSnapshot, OperatorRequestTask, PlacementState } from '../state.js';
+import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';
+import { causeTraits } from '../../reporting/placement-causes.js';
 import {
   failedPlannedMove,
   firstFailureWaitMs,
   providerWaitMs,
   sourceOfUnverifiedMove,
 } from '../policies/unreachable.js';
+import { maxMoveDelayFromProgramsMs } from '../programs.js';
+import { isRunningOnNode } from '../requests/request-planning.js';
+import type { ClusterSnapshot, OperatorRequestTask, PlacementState } from '../state.js';
 
 export const MOVING_REQUESTS: readonly string[] = ['package-move', 'takeover', 'surrender', 'node-halt'];
 /** The time for a port or a probe to fail and for the move back, without the wait between the two. */

@@ -5,23 +5,24 @@
  *
  *   verdict: it leaves ──warning──▶ listeners ──ready──▶ the move ──it runs on the target──▶ over
  */
+
 import type { Package } from '../../../config/cluster.js';
-import type { MoveWarningMessage } from '../../wire/move-warning.js';
 import type { Ms } from '../../base/time.js';
 import { formatStateVersion } from '../../membership/replication/cluster-state.js';
-import { PLANNED_MOVE_KINDS, type MoveOrder } from '../../request.js';
-import { packageNetsDownOrUnknown } from '../candidates/eligibility.js';
-import { findCheckFailure } from '../candidates/check-results.js';
-import { failureInCurrentPlacement, findIncompleteStop } from '../policies/failed-programs.js';
-import { dependencyGroup, inDependencyOrder } from '../candidates/group.js';
-import { nodesWithMoveListeners, sendMoveWarningMessages } from './listeners.js';
-import { isRunningOnNode } from '../requests/request-planning.js';
-import type { ConditionDurationTracker } from '../snapshot.js';
-import type { PlacementDecision } from '../decision.js';
-import type { PlacementStageContext, ClusterSnapshot, OperatorRequestTask, IssuedMoveWarning } from '../state.js';
-import { taskTimeoutMs } from '../requests/task.js';
-import type { PlacementVerdict } from '../verdict.js';
 import { causeTraits, type PlacementCause } from '../../reporting/placement-causes.js';
+import { PLANNED_MOVE_KINDS, type MoveOrder } from '../../request.js';
+import type { MoveWarningMessage } from '../../wire/move-warning.js';
+import { findCheckFailure } from '../candidates/check-results.js';
+import { packageNetsDownOrUnknown } from '../candidates/eligibility.js';
+import { dependencyGroup, inDependencyOrder } from '../candidates/group.js';
+import type { PlacementDecision } from '../decision.js';
+import { failureInCurrentPlacement, findIncompleteStop } from '../policies/failed-programs.js';
+import { isRunningOnNode } from '../requests/request-planning.js';
+import { taskTimeoutMs } from '../requests/task.js';
+import type { ConditionDurationTracker } from '../snapshot.js';
+import type { PlacementStageContext, ClusterSnapshot, OperatorRequestTask, IssuedMoveWarning } from '../state.js';
+import type { PlacementVerdict } from '../verdict.js';
+import { nodesWithMoveListeners, sendMoveWarningMessages } from './listeners.js';
 
 /**
  * The longest wait for warned programs to get ready for a move, if the daemon on the package's node is stopping. That

@@ -3,6 +3,7 @@
  * the coordinator still waits for `margin`. A prepared move uses that wait to store the new placement, so that the new
  * node can start without a disk write when the wait is over.
  */
+
 import { memoizeByObject } from '../../base/computed-once.js';
 import { findPackage } from '../../base/lookup.js';
 import { packageNamesPlacedOn } from '../candidates/eligibility.js';

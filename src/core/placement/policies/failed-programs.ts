@@ -1,10 +1,11 @@
 /** Determines what the cluster does when a node reports that a package's programs have failed there (rule R6). */
+
+import type { LocalPackageState } from '../../environment.js';
 import {
   compareVersions,
   formatStateVersion,
   type OperatorOverrides,
 } from '../../membership/replication/cluster-state.js';
-import type { LocalPackageState } from '../../environment.js';
 import type { Reason } from '../../reporting/reason.js';
 import type { ClusterSnapshot, Reports } from '../state.js';
 

@@ -2,13 +2,14 @@
  * Moves a routed package away from a node that has no route to its clients. baton does not restore the route, which
  * belongs to the host's network configuration.
  */
+
 import type { Ms } from '../../base/time.js';
 import type { NamedMissingRoute } from '../../membership/peers/node-view.js';
 import type { Reason } from '../../reporting/reason.js';
 import { dependencyGroup, shouldRunAutomatically, whyRunningGroupCannotMoveToNode } from '../candidates/group.js';
-import { decidePackageMoveOffNode } from './leaving.js';
 import { missingRoutesOf } from '../candidates/readiness-tests.js';
 import type { PackagePlacementInputs, PlacementVerdict } from '../verdict.js';
+import { decidePackageMoveOffNode } from './leaving.js';
 
 /** The time that a DHCP client, a network manager or a routing daemon gets to put the route back. */
 const RESTORE_WAIT_MS: Ms = 5000;

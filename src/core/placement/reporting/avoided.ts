@@ -1,10 +1,11 @@
 /** Lists what placement avoids at present, for the status and for `package reset-failed`. */
+
 import type { Package } from '../../../config/cluster.js';
 import { endOf, type Avoidance } from '../../base/avoidance.js';
 import { bansOf } from '../candidates/bans.js';
 import { failoverWait, optionalMoveWait } from '../policies/damping.js';
-import type { ClusterSnapshot } from '../state.js';
 import { hasStoppedMoving } from '../policies/unreachable.js';
+import type { ClusterSnapshot } from '../state.js';
 import { movedTooOften } from '../verdict.js';
 
 /** Returns what is avoided for all packages, followed by what is avoided for each one. */

@@ -3,14 +3,15 @@
  * disabled package or an unwritable disk before a failover needs them. All packages of a node fail over at once, so
  * they must find room together.
  */
+
 import type { Package } from '../../../config/cluster.js';
 import type { Reason } from '../../reporting/reason.js';
-import { findBlocker, type PlacementContext, type Placements } from '../candidates/eligibility.js';
 import { progressivelyRelaxedSnapshots } from '../candidates/choice.js';
-import { whyMoveLimitForbidsFailover } from '../policies/damping.js';
+import { findBlocker, type PlacementContext, type Placements } from '../candidates/eligibility.js';
 import * as group from '../candidates/group.js';
 import { inPriorityOrder } from '../candidates/priorities.js';
 import { findFailedTest, findMissingPrerequisite } from '../candidates/readiness-tests.js';
+import { whyMoveLimitForbidsFailover } from '../policies/damping.js';
 import type { ClusterSnapshot } from '../state.js';
 import { isRoomScarce, rehearseNodeLosses } from './failover-rehearsal.js';
 

@@ -2,6 +2,7 @@
  * Rehearses the loss or the halt of a node with the real placement rules. Where packages compete for room, the outcome depends on the
  * order in which they arrive and on who makes way, which no test of one package and one node can tell.
  */
+
 import { memoizeByObject } from '../../base/computed-once.js';
 import { BLANK_VERSION, type ClusterState } from '../../membership/replication/cluster-state.js';
 import { exclusionMap } from '../candidates/eligibility.js';

@@ -1,17 +1,18 @@
 /** Collects the facts about a package from which `assessAvailability` decides whether it is up. */
-import type { AvailabilityFacts } from '../../reporting/availability.js';
-import type { SilenceDoubt } from '../../reporting/status-details.js';
+
 import type { Package } from '../../../config/cluster.js';
 import type { LocalPackageState } from '../../environment.js';
-import { compareVersions, formatStateVersion, type ClusterState } from '../../membership/replication/cluster-state.js';
 import { knownCoordinator, placementReasons } from '../../membership/membership.js';
+import { isRelayed, moveOf, drainingNodeOf } from '../../membership/moves/move.js';
+import { compareVersions, formatStateVersion, type ClusterState } from '../../membership/replication/cluster-state.js';
+import type { AvailabilityFacts } from '../../reporting/availability.js';
+import type { SilenceDoubt } from '../../reporting/status-details.js';
 import { CUTOVER_LOCK_OWNER } from '../../request.js';
 import type { PackageStatus } from '../../status.js';
 import { failureInCurrentPlacement, findIncompleteStop, isDisabledByFailure } from '../policies/failed-programs.js';
 import type { ClusterSnapshot, ObservedPackage, PlacementStageContext, Reports } from '../state.js';
 import type { PlacementVerdict } from '../verdict.js';
 import { findPackageAlarm } from './package-alarm.js';
-import { isRelayed, moveOf, drainingNodeOf } from '../../membership/moves/move.js';
 
 /** Returns the part of a snapshot that `observePackage` needs. Unlike a snapshot, its cost does not grow with the packages. */
 export function currentReports({ env, membership }: PlacementStageContext, clusterState: ClusterState): Reports {

@@ -1,15 +1,16 @@
 /** Reports what keeps a package from serving its clients. It is computed only for the status, and decides nothing. */
+
 import type { Cluster, Package } from '../../../config/cluster.js';
-import { checkedUnit } from '../../health/checks/checked-unit.js';
 import { findPackage } from '../../base/lookup.js';
-import type { PackageObstacle, PackageStatus } from '../../status.js';
+import { checkedUnit } from '../../health/checks/checked-unit.js';
 import { commandLine } from '../../request.js';
+import type { PackageObstacle, PackageStatus } from '../../status.js';
 import { exclusionMap, packageNetsDownOrUnknown } from '../candidates/eligibility.js';
 import { dependencyGroup } from '../candidates/group.js';
 import { decidePlacements } from '../decision.js';
-import { findRemedy, nodesAwaitingConfirmation } from './remedy.js';
 import { isNodePresent } from '../requests/request-planning.js';
 import type { ClusterSnapshot } from '../state.js';
+import { findRemedy, nodesAwaitingConfirmation } from './remedy.js';
 
 /**
  * The search runs in the engine, so it ends once it has looked at this many packages. The others get their turn when

@@ -1,4 +1,5 @@
 /** Looks up the placement stage's alarms, from which the availability of a package is reported. No placement depends on them. */
+
 import type { AlarmName } from '../../reporting/cause.js';
 import type { Alarm } from '../../status.js';
 import type { PlacementState } from '../state.js';

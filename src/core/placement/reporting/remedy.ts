@@ -2,6 +2,7 @@
  * Finds the operator commands that would restore a package. Each candidate is tried on the planner that would handle
  * it, so the advice cannot disagree with the rules of placement.
  */
+
 import type { Package } from '../../../config/cluster.js';
 import { isPlacementFrozen } from '../../membership/leases/maintenance.js';
 import type { ClusterRequest } from '../../request.js';

@@ -1,4 +1,5 @@
 /** Builds the phrases about packages that several alarms and responses share. */
+
 import type { Cluster, Package } from '../../../config/cluster.js';
 import { programsInStartOrder } from '../programs.js';
 

@@ -1,4 +1,5 @@
 /** Explains a request that names a node in the place of a package, or the reverse. */
+
 import type { Cluster } from '../../../config/cluster.js';
 import type { OperatorRequestTask } from '../state.js';
 

@@ -1,9 +1,10 @@
 /** Carries out `--end-drain`, with which an operator ends a drain as soon as the destination node serves. */
+
+import { isRelayOrdered, drainingNodeOf } from '../../membership/moves/move.js';
 import { relayedMoves } from '../../membership/moves/relayed-move.js';
 import type { Placements } from '../candidates/eligibility.js';
-import { isRunningOnNode } from './request-planning.js';
 import type { ClusterSnapshot } from '../state.js';
-import { isRelayOrdered, drainingNodeOf } from '../../membership/moves/move.js';
+import { isRunningOnNode } from './request-planning.js';
 
 /** Returns the placements that end the drains which a pending request concerns. The packages in `held` are left alone. */
 export function placementsEndingDrains(snapshot: ClusterSnapshot, held: ReadonlySet<string>): Placements {

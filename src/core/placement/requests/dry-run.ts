@@ -2,6 +2,7 @@
  * Lists the steps of a request in order. The coordinator determines which packages go where, and the node that received
  * the request expands that into steps.
  */
+
 import type { Cluster, Package } from '../../../config/cluster.js';
 import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';
 import type { OperatorAnswer, OperatorRequest } from '../../request.js';

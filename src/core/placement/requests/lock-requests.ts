@@ -2,14 +2,15 @@
  * Handles the operator requests that freeze packages, which are locks and maintenance mode, and refuses the requests
  * that conflict with them.
  */
-import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';
+
 import { isPlacementFrozen } from '../../membership/leases/maintenance.js';
+import { hasMoveInProgress, drainingNodeOf } from '../../membership/moves/move.js';
+import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';
 import type { ClusterRequest, LockParameters } from '../../request.js';
 import { whyNodeIsUnavailable, packageNamesPlacedOn } from '../candidates/eligibility.js';
 import { dependencyGroup } from '../candidates/group.js';
 import { areLocksWithinSizeLimit, withLockDuration, findLock, withLock, type LockKey } from '../candidates/locks.js';
 import type { ClusterSnapshot, PlanningResult, OperatorRequestTask, Refusal } from '../state.js';
-import { hasMoveInProgress, drainingNodeOf } from '../../membership/moves/move.js';
 
 const IN_MAINTENANCE: readonly ClusterRequest['ask'][] = ['cluster-run', 'cluster-keep', 'node-fenced'];
 

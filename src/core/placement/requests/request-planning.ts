@@ -1,25 +1,26 @@
 /** Translates an operator's request into orders that persist in the cluster state, and moves that are carried out once. */
-import { avoidedForPackage } from '../reporting/avoided.js';
+
 import type { Package } from '../../../config/cluster.js';
+import { findPackage } from '../../base/lookup.js';
+import { drainingNodeOf } from '../../membership/moves/move.js';
 import { compareVersions, type OperatorOverrides } from '../../membership/replication/cluster-state.js';
-import { packageNamesPlacedOn, withPackageOverride, type Placements } from '../candidates/eligibility.js';
+import { describeReasons } from '../../reporting/wording.js';
+import type { ClusterRequest, RefusalCode } from '../../request.js';
 import { chooseBestNode, snapshotWithRelaxedEligibility } from '../candidates/choice.js';
-import { mayFailBack, whyPrioritiesUndoMove } from '../policies/failback.js';
-import { isDisabledByFailure } from '../policies/failed-programs.js';
+import { packageNamesPlacedOn, withPackageOverride, type Placements } from '../candidates/eligibility.js';
 import {
   mayMoveAutomatically,
   inDependencyOrder,
   whyRunningGroupCannotMoveToNode,
   evictionsToMakeRoomForPackage,
 } from '../candidates/group.js';
+import { decidePlacements } from '../decision.js';
+import { mayFailBack, whyPrioritiesUndoMove } from '../policies/failback.js';
+import { isDisabledByFailure } from '../policies/failed-programs.js';
+import { avoidedForPackage } from '../reporting/avoided.js';
+import type { ClusterSnapshot, PlanningResult, OperatorRequestTask } from '../state.js';
 import { whyNodeHaltIsRefused } from './halt-refusal.js';
 import { planMaintenance, planLock, lockOrMaintenanceRefusal, planUnlock } from './lock-requests.js';
-import { decidePlacements } from '../decision.js';
-import type { ClusterSnapshot, PlanningResult, OperatorRequestTask } from '../state.js';
-import { findPackage } from '../../base/lookup.js';
-import { describeReasons } from '../../reporting/wording.js';
-import { drainingNodeOf } from '../../membership/moves/move.js';
-import type { ClusterRequest, RefusalCode } from '../../request.js';
 import { whyHaltIsUnsafe } from './safe-halt.js';
 
 /**

@@ -1,8 +1,9 @@
 /** Determines what an operator's request is still waiting for. */
-import { isRunningOnNode } from './request-planning.js';
+
+import { drainingNodeOf } from '../../membership/moves/move.js';
 import { decidePlacements } from '../decision.js';
 import type { ClusterSnapshot, OperatorRequestTask } from '../state.js';
-import { drainingNodeOf } from '../../membership/moves/move.js';
+import { isRunningOnNode } from './request-planning.js';
 
 /** Describes each condition of the request that is not met yet. The list is empty once the request is complete. */
 export function unmetRequestConditions(

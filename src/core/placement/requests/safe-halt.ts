@@ -2,6 +2,7 @@
  * Implements `node halt --safe`. The coordinator plans one request after another, and each sees the orders of those before
  * it. Comparing where the packages end up, and not where they run now, therefore also holds while another halt is in progress.
  */
+
 import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';
 import { describeReasons } from '../../reporting/wording.js';
 import { decidePlacements } from '../decision.js';

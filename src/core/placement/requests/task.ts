@@ -2,22 +2,21 @@
  * Carries out operator requests on the coordinator. Each task begins with a change of the cluster state, and is
  * answered when it is complete.
  */
+
 import type { Cluster } from '../../../config/cluster.js';
-import { PART_KIND } from '../../wire/part.js';
-import { encodeForwardedResponse } from '../../wire/forwarded-request.js';
-import { logEvent } from '../../reporting/journal.js';
-import * as health from '../../health/health.js';
+import { findPackage } from '../../base/lookup.js';
 import { FAR_FUTURE, type Ms } from '../../base/time.js';
+import * as health from '../../health/health.js';
+import * as membership from '../../membership/membership.js';
 import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';
+import { logEvent } from '../../reporting/journal.js';
 import { authorOf, type OperatorAnswer } from '../../request.js';
+import { encodeForwardedResponse } from '../../wire/forwarded-request.js';
+import { PART_KIND } from '../../wire/part.js';
 import { snapshotForRequestedMove } from '../candidates/choice.js';
 import { findBlocker } from '../candidates/eligibility.js';
-import * as membership from '../../membership/membership.js';
-import { packageStopsAndStartsInPlan } from './dry-run.js';
-import { whyDisabledByFailure, mustDisableFailedPackage, findIncompleteStop } from '../policies/failed-programs.js';
-import { describeUnrelayedMoves, noteSourceObstacle } from '../planned-moves/unrelayed-moves.js';
 import { dependencyGroup } from '../candidates/group.js';
-import { lockOrMaintenanceRefusal } from './lock-requests.js';
+import { whyPackageWillNotRun } from '../decision.js';
 import { maxMoveDelayByListenersMs } from '../planned-moves/listeners.js';
 import { describeMissingListeners } from '../planned-moves/missing-listeners.js';
 import {
@@ -26,14 +25,16 @@ import {
   verifyMoves,
   withFailedHaltsUndone,
 } from '../planned-moves/move-verification.js';
-import { unmetRequestConditions } from './request-progress.js';
-import { planRequest } from './request-planning.js';
-import { whyPackageWillNotRun } from '../decision.js';
-import { maxMoveDelayFromProgramsMs } from '../programs.js';
 import { maxMoveDelayFromDrainsMs } from '../planned-moves/relayed-move.js';
+import { describeUnrelayedMoves, noteSourceObstacle } from '../planned-moves/unrelayed-moves.js';
+import { whyDisabledByFailure, mustDisableFailedPackage, findIncompleteStop } from '../policies/failed-programs.js';
+import { maxMoveDelayFromProgramsMs } from '../programs.js';
 import type { ClusterSnapshot, Refusal, RequestPlan, OperatorRequestTask, PlacementStageContext } from '../state.js';
-import { findPackage } from '../../base/lookup.js';
 import { explainConfusedName } from './confused-names.js';
+import { packageStopsAndStartsInPlan } from './dry-run.js';
+import { lockOrMaintenanceRefusal } from './lock-requests.js';
+import { planRequest } from './request-planning.js';
+import { unmetRequestConditions } from './request-progress.js';
 
 /** How long an answer is kept, so that a resent request gets the same answer. */
 const ANSWER_RETENTION_MS: Ms = 30_000;

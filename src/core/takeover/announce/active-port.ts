@@ -2,6 +2,7 @@
  * Announces a network's addresses when the active port of its bond changes. The bonding driver announces only the bond's own,
  * so the switches would keep sending those on a bridge, and a virtual MAC address, to the old port.
  */
+
 import type { NicObservation } from '../../input.js';
 import type { TakeoverContext } from '../context.js';
 import { startAnnouncementBurst } from './announce.js';

@@ -4,20 +4,21 @@
  * raised, and the address is defended so rarely that two defenders cannot answer each other forever (RFC 5227 section
  * 2.4(c)).
  */
+
+import { REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
 import type { Ms } from '../../base/time.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
-import { REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
-import { type AddressClaim, isOwnMac } from './claim.js';
 import type { TakeoverContext } from '../context.js';
+import { evaluateBy } from '../floating/evaluation-schedule.js';
 import { floatingAddressesOfPackage, type FloatingAddress, findFloatingAddress } from '../floating/floating-address.js';
 import { findFloatingAddressOn } from '../floating/floating-interfaces.js';
 import { packageEpochIfAllowedToServe } from '../floating/serving-permission.js';
 import { activeNicForNet, netsOfNic } from '../host/own-nets.js';
 import { startAnnouncementBurst, lastAnnouncedAt, announceOnce } from './announce.js';
+import { type AddressClaim, isOwnMac } from './claim.js';
 import { sendConflictProbe } from './conflict-probe.js';
 import { isWithinProbeRate } from './peer-probe.js';
 import type { AddressConflict } from './state.js';
-import { evaluateBy } from '../floating/evaluation-schedule.js';
 
 /** The minimum interval between defenses of an address (DEFEND_INTERVAL in RFC 5227 section 1.1). */
 const DEFEND_INTERVAL: Ms = 10_000;

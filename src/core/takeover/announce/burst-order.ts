@@ -5,6 +5,7 @@
  * The order is derived from the bursts and is not part of the state, so it is rebuilt after a snapshot is restored. A
  * priority queue finds the first item cheaply, however many are queued.
  */
+
 import type { Ms } from '../../base/time.js';
 import type { AnnouncementBurst, AnnouncementBursts } from './state.js';
 

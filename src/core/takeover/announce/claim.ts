@@ -2,11 +2,12 @@
  * A frame's claim that a MAC has an IP address. It comes from any form of ARP (RFC 826), or from a neighbor
  * advertisement or solicitation (RFC 4861).
  */
+
+import { configuredNicNames } from '../../health/interfaces/nic-index.js';
 import { decodeArp, isGratuitousArp } from '../../wire/arp.js';
 import { decodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../wire/ethernet.js';
 import { UNSPECIFIED_V4, UNSPECIFIED_V6 } from '../../wire/ip.js';
 import { decodeNdp } from '../../wire/ndp.js';
-import { configuredNicNames } from '../../health/interfaces/nic-index.js';
 import type { TakeoverContext } from '../context.js';
 
 export interface AddressClaim {

@@ -2,16 +2,17 @@
  * Implements the peer's side of `verification.ts`. On request, it probes the network for the given addresses without
  * changing any neighbor cache, and reports to the owner which MACs answered.
  */
+
+import type { Ms } from '../../base/time.js';
+import { encodeProbeResult, type AddressProbeRequest } from '../../wire/address-probe.js';
 import { arpProbe } from '../../wire/arp.js';
 import { neighborProbeFrame } from '../../wire/ndp.js';
 import { PART_KIND } from '../../wire/part.js';
-import { encodeProbeResult, type AddressProbeRequest } from '../../wire/address-probe.js';
-import type { Ms } from '../../base/time.js';
-import { type AddressClaim, ownMacs } from './claim.js';
 import type { TakeoverContext } from '../context.js';
 import { findFloatingAddress } from '../floating/floating-address.js';
 import { activeNicForNet, findNetConfig } from '../host/own-nets.js';
 import { countDroppedInput } from '../state.js';
+import { type AddressClaim, ownMacs } from './claim.js';
 import type { AddressProbesForPeersState } from './state.js';
 
 /** How long to wait for replies to a probe, which arrive within one network round trip. */

@@ -2,8 +2,9 @@
  * Announces every running address periodically, spread evenly over `announceEvery`, so that no neighbor cache forgets
  * it or stays wrong for long, and at once when a reachability probe fails.
  */
-import { isRoutedNet } from '../../configured/routed.js';
+
 import { NEVER, type Ms } from '../../base/time.js';
+import { isRoutedNet } from '../../configured/routed.js';
 import type { ReachabilityState } from '../../reachability/state.js';
 import { ISOLATION } from '../../wire/health-flags.js';
 import type { TakeoverContext } from '../context.js';

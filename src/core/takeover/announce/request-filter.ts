@@ -9,6 +9,7 @@
  *
  * The search for other hosts samples frames through a socket of its own.
  */
+
 import type { Cluster, ClusterNode } from '../../../config/cluster.js';
 import { pingTargetsOf } from '../../configured/routed.js';
 import { decodeArp } from '../../wire/arp.js';

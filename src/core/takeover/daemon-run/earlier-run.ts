@@ -2,6 +2,8 @@
  * The saved state of one network. This file parses what an earlier daemon left in `switch.json` and `ledger.json`.
  * Anyone may have modified these files, so a file that is not completely valid is treated as missing.
  */
+
+import { isRecord, isText, isTexts } from '../../base/guards.js';
 import type { Ms } from '../../base/time.js';
 import type { Address, Neighbour, Route } from '../../input.js';
 import type { OwnedResources } from '../host/owned-resources.js';
@@ -12,7 +14,6 @@ import {
   type RefusedRoute,
   type PreexistingNicConfigKeys,
 } from '../switch/state.js';
-import { isRecord, isText, isTexts } from '../../base/guards.js';
 
 export interface SavedNetState {
   /** The active NIC. The key has had this name in the file since the first version. */

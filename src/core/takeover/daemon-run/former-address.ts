@@ -2,6 +2,7 @@
  * Recognizes the virtual IPs of an earlier configuration. An earlier daemon left them on this host, and they
  * must not be mistaken for the node's own addresses.
  */
+
 import type { Address } from '../../input.js';
 import type { TakeoverContext } from '../context.js';
 import { findFloatingAddress, isAddedByBaton, FLOATING_LIFETIME_S } from '../floating/floating-address.js';

@@ -3,16 +3,17 @@
  * directory. The files are written before every kernel change, so that the next daemon finds what a killed one was
  * about to do. `earlier-run.ts` reads them back.
  */
+
 import type { ClusterNode } from '../../../config/cluster.js';
 import type { RunDirectoryRecord } from '../../action.js';
 import type { TakeoverContext } from '../context.js';
-import type { SavedFloatingAddresses, SavedNetState, SavedNicFailoverState } from './earlier-run.js';
 import { floatingAddresses } from '../floating/floating-address.js';
+import { floatingInterfaceNames } from '../floating/floating-interfaces.js';
+import { configuredAddressKeys, primaryNicNames } from '../host/own-nets.js';
 import { ownedResourcesAfterSteps, type OwnedResources } from '../host/owned-resources.js';
 import { addressKey, BATON_ADDRESS_PROTOCOL } from '../nic-config/identity.js';
-import { configuredAddressKeys, primaryNicNames } from '../host/own-nets.js';
-import { floatingInterfaceNames } from '../floating/floating-interfaces.js';
 import { pendingChange } from '../switch/progress.js';
+import type { SavedFloatingAddresses, SavedNetState, SavedNicFailoverState } from './earlier-run.js';
 
 type RecordContext = Pick<TakeoverContext, 'env' | 'state' | 'now' | 'out'>;
 

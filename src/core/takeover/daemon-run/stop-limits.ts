@@ -1,8 +1,9 @@
 /** Defines how long an orderly stop of the daemon may take. */
+
 import type { Cluster } from '../../../config/cluster.js';
 import type { Ms } from '../../base/time.js';
-import { totalMoveDelayFromProgramsMs } from '../../placement/programs.js';
 import { totalMoveDelayFromDrainsMs } from '../../placement/planned-moves/relayed-move.js';
+import { totalMoveDelayFromProgramsMs } from '../../placement/programs.js';
 
 /** Returns the longest time to wait for other nodes to take over the packages, and for their connections to drain. */
 export function handoverTimeoutMs(cluster: Cluster): Ms {

@@ -7,29 +7,30 @@
  *   leaving ──packages moved, or no node takes them──▶ surrendering ──gate closed, addresses removed──▶ failing-back
  *   failing-back ──each network failed back or refused──▶ cleaning ──host-changed──▶ announcing ──second round sent──▶ done
  */
-import type { KernelNetworkChange } from '../../action.js';
+
 import type { NodeNet } from '../../../config/cluster.js';
-import { hasConfiguredNic, configuredNicNames } from '../../health/interfaces/nic-index.js';
+import type { KernelNetworkChange } from '../../action.js';
 import type { Ms } from '../../base/time.js';
-import { handoverTimeoutMs, stopTimeoutMs } from './stop-limits.js';
+import { hasConfiguredNic, configuredNicNames } from '../../health/interfaces/nic-index.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { hasReleasedAllPackages } from '../floating/floating.js';
-import { addressKey } from '../nic-config/identity.js';
-import { forgetSysctlChanges, recordKernelSteps } from '../host/owned-resources.js';
-import { macvlanDeletionSteps } from '../mac/macvlan.js';
+import { sysctlsToRestore } from '../host/apply-sysctls.js';
 import { primaryNicNames, primaryAndStandbyNics } from '../host/own-nets.js';
+import { forgetSysctlChanges, recordKernelSteps } from '../host/owned-resources.js';
 import { requestKernelChange, hasPendingChange } from '../host/pending-changes.js';
+import { type SysctlChange, sysctlStep } from '../host/settings.js';
+import { macvlanDeletionSteps } from '../mac/macvlan.js';
+import { addressKey } from '../nic-config/identity.js';
 import { disarmWatchdogOnExit } from '../program/watchdog.js';
 import { isRelayDelayingStop } from '../relay/relay.js';
-import { saveRunDirectoryRecord } from './run-record.js';
-import { sysctlsToRestore } from '../host/apply-sysctls.js';
-import { type SysctlChange, sysctlStep } from '../host/settings.js';
 import type { DaemonShutdownCleanup, DaemonShutdownProgress } from '../state.js';
 import { beginNetChange } from '../switch/net-change.js';
 import { isPrimaryFitForFailback } from '../switch/nic-selection.js';
-import type { NetState } from '../switch/state.js';
 import { isNetBusy } from '../switch/progress.js';
+import type { NetState } from '../switch/state.js';
+import { saveRunDirectoryRecord } from './run-record.js';
+import { handoverTimeoutMs, stopTimeoutMs } from './stop-limits.js';
 
 /** The time to wait for two rounds of announcements, of which the second is sent after 200 ms. */
 const FINAL_ANNOUNCEMENTS_MS: Ms = 250;

@@ -9,23 +9,24 @@
  *
  * `baton cutover` gives the address a lifetime once it has ended keepalived.
  */
+
 import type { DecisionInputs } from '../../base/equality.js';
 import { findPackage } from '../../base/lookup.js';
-import { ARP_FRAMES_PER_START, countIpv4VirtualIps, fitsArpInspection } from '../../configured/arp-inspection.js';
 import type { Ms } from '../../base/time.js';
-import type { Address } from '../../input.js';
-import type { OperatorRequest } from '../../request.js';
+import { ARP_FRAMES_PER_START, countIpv4VirtualIps, fitsArpInspection } from '../../configured/arp-inspection.js';
 import type { NodeEnvironment } from '../../environment.js';
+import type { Address } from '../../input.js';
+import type { AlarmKey } from '../../reporting/alarm-key.js';
+import type { OperatorRequest } from '../../request.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import { arpFramesAllowedAt } from '../announce/arp-budget.js';
 import type { TakeoverContext } from '../context.js';
+import { activeNicForNet } from '../host/own-nets.js';
+import { isSilent, advanceProbe, addressesToProbe } from './first-claim-probe.js';
 import { findFloatingAddress, nicAddressKey } from './floating-address.js';
 import { floatingInterfaceNames, addressIdOn } from './floating-interfaces.js';
-import { activeNicForNet } from '../host/own-nets.js';
 import { hasValidLease, isPlacedHere } from './serving-permission.js';
 import type { FirstClaimsState } from './state.js';
-import { isSilent, advanceProbe, addressesToProbe } from './first-claim-probe.js';
-import type { AlarmKey } from '../../reporting/alarm-key.js';
 
 /** The other nodes begin to probe only when the package's own node should have started it. */
 const STANDBY_DELAY_MS: Ms = 500;

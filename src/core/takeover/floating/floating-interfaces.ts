@@ -2,19 +2,20 @@
  * Lists all interfaces that may hold virtual IPs on this node: its NICs, and the macvlans on them for addresses
  * with their own MAC. The list depends only on the configuration.
  */
-import { memoizeByObject } from '../../base/computed-once.js';
+
 import type { Cluster, ClusterNode } from '../../../config/cluster.js';
+import { memoizeByObject } from '../../base/computed-once.js';
+import type { NodeEnvironment } from '../../environment.js';
+import { configuredNicNames } from '../../health/interfaces/nic-index.js';
 import { isLinkLocal, withZone } from '../../wire/ip.js';
 import { macvlanName } from '../../wire/macvlan.js';
-import { configuredNicNames } from '../../health/interfaces/nic-index.js';
-import type { NodeEnvironment } from '../../environment.js';
+import { primaryAndStandbyNics } from '../host/own-nets.js';
 import {
   floatingAddresses,
   floatingAddressIds,
   type FloatingAddress,
   findFloatingAddress,
 } from './floating-address.js';
-import { primaryAndStandbyNics } from '../host/own-nets.js';
 
 export type NodeConfig = Pick<NodeEnvironment, 'cluster' | 'self'>;
 

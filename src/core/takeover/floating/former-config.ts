@@ -3,16 +3,17 @@
  * them here, and another node may be serving them by now. They are removed before the gate (baton's nftables rules) is
  * first rewritten, because the new rules block only the current configuration's addresses (rule G1).
  */
+
 import type { KernelNetworkChange } from '../../action.js';
-import { isMacvlanName } from '../../wire/macvlan.js';
 import type { Address } from '../../input.js';
+import { isMacvlanName } from '../../wire/macvlan.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { isFormerFloatingAddress } from '../daemon-run/former-address.js';
-import { detachRoutesFromLeavingSources, enablePromoteSecondaries } from '../nic-config/dependent-addresses.js';
-import { nextRequestId, requestKernelChange } from '../host/pending-changes.js';
-import { floatingInterfaceNames, addressIdOn } from './floating-interfaces.js';
 import { saveRunDirectoryRecord } from '../daemon-run/run-record.js';
+import { nextRequestId, requestKernelChange } from '../host/pending-changes.js';
+import { detachRoutesFromLeavingSources, enablePromoteSecondaries } from '../nic-config/dependent-addresses.js';
+import { floatingInterfaceNames, addressIdOn } from './floating-interfaces.js';
 import { CLOSED_GATE, usesGate } from './gate-request.js';
 
 /**

@@ -8,15 +8,16 @@
  * A host route cannot outlive its address without a daemon: in IPv4 the address is its source, and in IPv6 it has the
  * same lifetime. The kernel never uses the route, because the address is local.
  */
+
 import type { KernelNetworkChange } from '../../action.js';
-import type { Ms } from '../../base/time.js';
-import type { Address, Route } from '../../input.js';
-import { HOST_ROUTE_PROTOCOL, isHostRouteOfVirtualIp, isRoutedNet, metricOfEpoch } from '../../configured/routed.js';
-import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import { backOffDelayMs } from '../../base/back-off.js';
+import type { Ms } from '../../base/time.js';
+import { HOST_ROUTE_PROTOCOL, isHostRouteOfVirtualIp, isRoutedNet, metricOfEpoch } from '../../configured/routed.js';
+import type { Address, Route } from '../../input.js';
+import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
-import { findFloatingAddress, type FloatingAddress } from './floating-address.js';
 import { routeKey } from '../nic-config/identity.js';
+import { findFloatingAddress, type FloatingAddress } from './floating-address.js';
 
 const MAIN_TABLE = 254;
 const UNICAST = 1;

@@ -2,13 +2,14 @@
  * Remembers which packages this node was allowed to serve, and until when, at the last evaluation of the virtual
  * IPs. While that stays the same, no new evaluation is needed.
  */
+
+import { isDeepEqual } from '../../base/equality.js';
 import type { Ms } from '../../base/time.js';
-import { compareVersions, type StateVersion } from '../../membership/replication/cluster-state.js';
 import type { NodeEnvironment } from '../../environment.js';
+import { compareVersions, type StateVersion } from '../../membership/replication/cluster-state.js';
 import type { PermissionToServePackages } from '../context.js';
 import { hasMatchingPackageJob, jobNeedsAddresses } from './job.js';
 import type { PermissionToServeSnapshot } from './state.js';
-import { isDeepEqual } from '../../base/equality.js';
 
 export function snapshotPermissionToServe({
   leaseEnd,

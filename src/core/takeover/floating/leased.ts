@@ -2,6 +2,7 @@
  * Maintenance mode, a daemon restart and being the sole voter let a node serve beyond its lease. This file records when
  * the node is bound by its lease again, which the coordinator waits for (rules K3, U3, O4).
  */
+
 import { mayNodeGateBeOpenPastLease } from '../../membership/leases/maintenance.js';
 import type { TakeoverContext } from '../context.js';
 import { mayAnyExclusiveProgramBeRunning } from '../program/leftovers.js';

@@ -1,10 +1,11 @@
 /** Decides when the addresses of a running package are announced. */
+
 import { isRoutedNet } from '../../configured/routed.js';
 import type { Cause } from '../../reporting/cause.js';
 import { startAnnouncementBurst } from '../announce/announce.js';
 import type { TakeoverContext } from '../context.js';
-import { floatingAddressesOfPackage, findFloatingAddress } from './floating-address.js';
 import { activeNicForNet } from '../host/own-nets.js';
+import { floatingAddressesOfPackage, findFloatingAddress } from './floating-address.js';
 import { usesGate, isGateOpenFor } from './gate-request.js';
 import { areAddressesInPlace } from './placing.js';
 

@@ -4,18 +4,19 @@
  * covers is added as a /64, the size of an IPv6 subnet (RFC 4291 section 2.5.1). IPv4 has no such rule, so baton raises
  * an alarm there, as it does if IPv6 is disabled.
  */
-import { isRoutedNet } from '../../configured/routed.js';
+
 import type { IpPrefix } from '../../../config/cluster.js';
-import { samePrefix, isLinkLocal } from '../../wire/ip.js';
 import type { Ms } from '../../base/time.js';
+import { isRoutedNet } from '../../configured/routed.js';
 import type { Route } from '../../input.js';
+import type { UnanswerableCause } from '../../reporting/alarm.js';
+import { samePrefix, isLinkLocal } from '../../wire/ip.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
+import { activeNicForNet } from '../host/own-nets.js';
+import { IFA_F_NOPREFIXROUTE } from '../nic-config/identity.js';
 import type { TakeoverState } from '../state.js';
 import { floatingAddressesOfPackage, type FloatingAddress, floatingAddresses } from './floating-address.js';
-import { IFA_F_NOPREFIXROUTE } from '../nic-config/identity.js';
-import { activeNicForNet } from '../host/own-nets.js';
-import type { UnanswerableCause } from '../../reporting/alarm.js';
 
 const SUBNET_LENGTH_6 = 64;
 /** The delay before the alarm, because routes are briefly missing while the host boots or restarts its network. */

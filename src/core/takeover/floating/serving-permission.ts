@@ -1,7 +1,9 @@
 /** Determines what the membership stage currently allows this node to do with a package. */
+
+import type { PeerRelease } from '../../membership/fencing/exclusive.js';
+import { orderForNode, type NodeOrder } from '../../membership/moves/order.js';
 import type { StateVersion } from '../../membership/replication/cluster-state.js';
 import type { TakeoverContext } from '../context.js';
-import { floatingAddressesOfPackage } from './floating-address.js';
 import {
   hasStartedSuccessfully,
   isProgramStopping,
@@ -10,8 +12,7 @@ import {
   programStartRunsOldestFirst,
 } from '../program/stack.js';
 import { servableEpochDuringRelay } from '../relay/permission.js';
-import type { PeerRelease } from '../../membership/fencing/exclusive.js';
-import { orderForNode, type NodeOrder } from '../../membership/moves/order.js';
+import { floatingAddressesOfPackage } from './floating-address.js';
 
 /** Returns whether the lease is valid. It is the first thing checked on every input. */
 export function hasValidLease({ servingPermission, now }: TakeoverContext): boolean {

@@ -3,6 +3,7 @@
  * Linux takes the first IPv4 address of the gateway's subnet, or else the first of the interface. An address that a DHCP
  * client or network manager removes and adds again comes last, so a virtual IP must then be added again too.
  */
+
 import type { Cluster } from '../../../config/cluster.js';
 import { memoizeByObject } from '../../base/computed-once.js';
 import type { Address, NicObservation } from '../../input.js';

@@ -2,11 +2,12 @@
  * Returns whether the repair of an address must wait. When another program adds or removes a virtual IP on this
  * host, baton repairs that immediately, and waits longer each time if it keeps happening.
  */
-import type { Cause } from '../../reporting/cause.js';
+
+import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
 import type { Ms } from '../../base/time.js';
 import type { NicObservation } from '../../input.js';
+import type { Cause } from '../../reporting/cause.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
-import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
 import type { FloatingAddress } from './floating-address.js';
 

@@ -2,17 +2,18 @@
  * Rule O7: ends a split brain in which the peer's daemon hung while both nodes served alone. That node's gate stays
  * open, so only this node can give way. It resumes when its probes go unanswered.
  */
+
 import { ISOLATION } from '../../wire/health-flags.js';
 import { nodeOfMac } from '../announce/address-conflict.js';
 import { cancelAnnouncements } from '../announce/announce.js';
 import type { AddressClaim } from '../announce/claim.js';
 import type { TakeoverContext } from '../context.js';
+import { activeNicForNet } from '../host/own-nets.js';
+import { evaluateBy } from './evaluation-schedule.js';
+import { ANSWERED_ROUNDS_UNTIL_ALARM } from './first-claim-probe.js';
 import { floatingAddressesOfPackage } from './floating-address.js';
 import { findFloatingAddressOn } from './floating-interfaces.js';
-import { activeNicForNet } from '../host/own-nets.js';
 import { setJobState } from './job.js';
-import { ANSWERED_ROUNDS_UNTIL_ALARM } from './first-claim-probe.js';
-import { evaluateBy } from './evaluation-schedule.js';
 
 /** Suspends the package if the claim is the absent peer's reply for one of its addresses. Returns whether it did. */
 export function yieldToUnleasedPeer(context: TakeoverContext, nic: string, claim: AddressClaim): boolean {

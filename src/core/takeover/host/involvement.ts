@@ -1,4 +1,5 @@
 /** Decides how much of its host a node may change. Nothing needs to change on a host where no address can move. */
+
 import type { Cluster, ClusterNode } from '../../../config/cluster.js';
 
 interface NodeInCluster {

@@ -4,15 +4,16 @@
  * administrator who sets it down is not overridden. The run directory keeps that knowledge across a restart of batond,
  * but not across a stop or a reboot.
  */
-import { configuredNicNames } from '../../health/interfaces/nic-index.js';
+
 import type { Ms } from '../../base/time.js';
+import { configuredNicNames } from '../../health/interfaces/nic-index.js';
 import type { NicObservation } from '../../input.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
+import { saveRunDirectoryRecord } from '../daemon-run/run-record.js';
 import { onlyMonitors } from './involvement.js';
 import { describePortMembership, primaryNicNames } from './own-nets.js';
 import { requestKernelChange } from './pending-changes.js';
-import { saveRunDirectoryRecord } from '../daemon-run/run-record.js';
 
 /** The time that the host's network configuration gets to bring up a primary itself. */
 const PRIMARY_DELAY_MS: Ms = 5000;

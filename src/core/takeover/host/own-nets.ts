@@ -2,10 +2,11 @@
  * Looks up this node's configured networks and NICs. It also determines the local NIC on which a network's virtual
  * IPs belong.
  */
-import { memoizeByObject } from '../../base/computed-once.js';
+
 import type { ClusterNode, Net, NodeNet } from '../../../config/cluster.js';
-import type { Input, NicObservation } from '../../input.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import type { NodeEnvironment } from '../../environment.js';
+import type { Input, NicObservation } from '../../input.js';
 import type { TakeoverContext } from '../context.js';
 import { addressKey } from '../nic-config/identity.js';
 import { nextActiveNic } from '../switch/progress.js';

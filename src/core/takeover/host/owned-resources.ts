@@ -2,6 +2,7 @@
  * The kernel objects that baton itself has added, and where. baton only ever removes these, and defends their addresses
  * like configured ones. Anything that belongs on a primary NIC is not listed, whoever put it back there.
  */
+
 import type { KernelNetworkChange } from '../../action.js';
 import type { Address, Neighbour, Route } from '../../input.js';
 import { addressKey, neighborKey, canonicalRouteText } from '../nic-config/identity.js';

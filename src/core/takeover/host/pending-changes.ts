@@ -4,6 +4,7 @@
  *
  *   requestKernelChange ──change-host──▶ netlink worker ──host-changed──▶ popPendingChange ──▶ requester
  */
+
 import type { Action } from '../../action.js';
 import type { TakeoverContext } from '../context.js';
 import type { KernelChangeRequester, TakeoverState } from '../state.js';

@@ -5,6 +5,7 @@
  * For rp_filter the kernel uses the greater of `all` and the NIC's own value, so setting the NIC to 2 (loose) also
  * overrides `all = 1`.
  */
+
 import type { KernelNetworkChange } from '../../action.js';
 import type { NicObservation } from '../../input.js';
 

@@ -12,29 +12,30 @@
  * If no peer can be asked, the MAC is used, because clients expect it and there is no evidence against it. For the same
  * reason, a MAC that moves between this node's NICs is used during its test.
  */
-import type { Cause } from '../../reporting/cause.js';
+
+import type { Ms } from '../../base/time.js';
 import { ownSenderAddress, unownedSenderAddress } from '../../health/targets/target-frames.js';
+import type { Input } from '../../input.js';
+import { addressesBlockedByConfigChange } from '../../membership/leases/lease-config.js';
+import type { AlarmKey } from '../../reporting/alarm-key.js';
+import type { Cause } from '../../reporting/cause.js';
 import { arpProbe, arpRequest } from '../../wire/arp.js';
 import { ipFamily, linkLocalAddressOfMac, isLinkLocal } from '../../wire/ip.js';
+import { decodeMacTest, encodeMacTest, type MacTestMessage } from '../../wire/mac-test.js';
 import { readMac } from '../../wire/mac.js';
 import { macvlanName } from '../../wire/macvlan.js';
 import { neighborProbeFrame, neighborSolicitationFrame } from '../../wire/ndp.js';
 import { PART_KIND } from '../../wire/part.js';
-import { decodeMacTest, encodeMacTest, type MacTestMessage } from '../../wire/mac-test.js';
-import type { Ms } from '../../base/time.js';
-import type { Input } from '../../input.js';
-import { addressesBlockedByConfigChange } from '../../membership/leases/lease-config.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
 import { parseAddressClaim } from '../announce/claim.js';
 import type { TakeoverContext } from '../context.js';
 import { type FloatingAddress, floatingAddresses, floatingMacs, isAddedByBaton } from '../floating/floating-address.js';
-import { activeNicForNet, findNetConfig } from '../host/own-nets.js';
 import { floatingInterfaceNames, findFloatingAddressOn } from '../floating/floating-interfaces.js';
+import { activeNicForNet, findNetConfig } from '../host/own-nets.js';
 import { countDroppedInput } from '../state.js';
 import { isMacvlanInUse, isMacUnusedOnOtherNics } from './macvlan.js';
 import type { MacReachabilityTest, MacReachabilityTestsState } from './state.js';
 import { handleMacTestRequest, answerMacTestRequests, recordMacTestFrame } from './test-listener.js';
-import type { AlarmKey } from '../../reporting/alarm-key.js';
 
 /** The times at which test frames are sent after the start of an attempt. There are several because one may be lost. */
 const ROUNDS: readonly Ms[] = [0, 50, 150];

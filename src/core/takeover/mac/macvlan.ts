@@ -10,20 +10,21 @@
  * which needs no second routing table and reuses the NIC's neighbor entries. The network learns the address's MAC from
  * ARP, neighbor discovery and announcements, which are sent from it.
  */
+
 import type { KernelNetworkChange } from '../../action.js';
-import { isMacvlanName, macvlanAlias, macvlanName } from '../../wire/macvlan.js';
-import { hasConfiguredNic, configuredNicNames } from '../../health/interfaces/nic-index.js';
-import type { Ms } from '../../base/time.js';
-import type { NicObservation } from '../../input.js';
-import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import { backOffDelayMs } from '../../base/back-off.js';
+import type { Ms } from '../../base/time.js';
+import { hasConfiguredNic, configuredNicNames } from '../../health/interfaces/nic-index.js';
+import type { NicObservation } from '../../input.js';
+import { isMacvlanName, macvlanAlias, macvlanName } from '../../wire/macvlan.js';
+import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
+import { evaluateBy } from '../floating/evaluation-schedule.js';
 import { nicAddressKey } from '../floating/floating-address.js';
+import { type MacvlanSpec, requiredMacvlans, findFloatingAddressOn } from '../floating/floating-interfaces.js';
 import type { RequestedAddressChange } from '../floating/state.js';
 import { requestKernelChange } from '../host/pending-changes.js';
-import { type MacvlanSpec, requiredMacvlans, findFloatingAddressOn } from '../floating/floating-interfaces.js';
 import type { MacvlanState } from './state.js';
-import { evaluateBy } from '../floating/evaluation-schedule.js';
 
 const RETRY_FIRST: Ms = 100;
 const RETRY_LONGEST: Ms = 60_000;

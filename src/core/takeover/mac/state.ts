@@ -2,6 +2,7 @@
  * Defines the state of the MACs that move with addresses, as plain data: their macvlans, and the tests of whether the
  * network accepts them.
  */
+
 import type { Ms } from '../../base/time.js';
 
 /** The test of one MAC address on one NIC. */

@@ -2,12 +2,13 @@
  * Determines the interface on which a virtual IP belongs on this node: a NIC, or the macvlan that has the
  * address's MAC.
  */
+
 import { macvlanName } from '../../wire/macvlan.js';
 import type { TakeoverContext } from '../context.js';
 import type { FloatingAddress } from '../floating/floating-address.js';
 import { activeNicForNet } from '../host/own-nets.js';
-import { isMacvlanPrepared } from './macvlan.js';
 import { macTestResult } from './mac-test.js';
+import { isMacvlanPrepared } from './macvlan.js';
 
 /**
  * Returns the interface on which the address belongs, which is its macvlan or the NIC itself, or null if there is none

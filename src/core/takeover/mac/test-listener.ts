@@ -2,14 +2,15 @@
  * Implements the peer's side of another node's MAC test (`mac-test.ts`), in which it reports which test frames it
  * received.
  */
+
+import type { Ms } from '../../base/time.js';
 import { decodeArp } from '../../wire/arp.js';
 import { decodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../wire/ethernet.js';
 import { UNSPECIFIED_V4, UNSPECIFIED_V6 } from '../../wire/ip.js';
+import { encodeMacTest, type MacTestMessage } from '../../wire/mac-test.js';
 import { readMac } from '../../wire/mac.js';
 import { decodeNdp } from '../../wire/ndp.js';
 import { PART_KIND } from '../../wire/part.js';
-import { encodeMacTest, type MacTestMessage } from '../../wire/mac-test.js';
-import type { Ms } from '../../base/time.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingMacs } from '../floating/floating-address.js';
 import { findNetConfig, netsOfNic } from '../host/own-nets.js';

@@ -4,17 +4,18 @@
  * service address first, the host's own address is its secondary. Removing an address, or letting it expire, must not
  * cost the host its own addresses and routes.
  */
+
 import { memoizeByObject } from '../../base/computed-once.js';
-import { samePrefix } from '../../wire/ip.js';
 import { PACKAGE_ROUTE_PROTOCOL, type Address, type NicObservation, type Route } from '../../input.js';
+import { samePrefix } from '../../wire/ip.js';
 import type { TakeoverContext } from '../context.js';
-import { floatingAddresses, nicAddressKey } from '../floating/floating-address.js';
-import { canonicalRouteText } from './identity.js';
-import { requestKernelChange } from '../host/pending-changes.js';
-import { routeHandlingOnFailover } from './nic-config.js';
 import { buildRunDirectoryRecord } from '../daemon-run/run-record.js';
-import { PROMOTE_SECONDARIES_SYSCTL, type SysctlChange, sysctlStep } from '../host/settings.js';
+import { floatingAddresses, nicAddressKey } from '../floating/floating-address.js';
 import { recordSysctlChanges } from '../host/owned-resources.js';
+import { requestKernelChange } from '../host/pending-changes.js';
+import { PROMOTE_SECONDARIES_SYSCTL, type SysctlChange, sysctlStep } from '../host/settings.js';
+import { canonicalRouteText } from './identity.js';
+import { routeHandlingOnFailover } from './nic-config.js';
 
 /** The address flag IFA_F_SECONDARY. */
 const SECONDARY = 0x01;

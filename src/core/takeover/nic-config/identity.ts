@@ -2,6 +2,7 @@
  * Defines when two addresses, routes or neighbor entries are the same. Equal objects have equal keys on any NIC of a
  * network, and `addressOnNic` and `routeOnNic` translate an object to another NIC.
  */
+
 import type { Address, Neighbour, Route } from '../../input.js';
 
 /** The IFA_F_* address flags from linux/if_addr.h. */

@@ -3,6 +3,7 @@
  * if another address in the prefix remains, even one with `noprefixroute` that is removed a moment later. Such a route
  * precedes the one on the new interface, so replies would still leave through the failed one.
  */
+
 import type { Address, NicObservation, Route } from '../../input.js';
 import { samePrefix } from '../../wire/ip.js';
 import { IFA_F_NOPREFIXROUTE } from './identity.js';

@@ -5,13 +5,14 @@
  * The check is a `look` that has a `device`. It opens the device exclusively, which would make a simultaneous mount fail. It therefore
  * runs only between the stop of the program and the release, when no other command of the package runs, and never on a standby.
  */
+
 import type { Ms } from '../../base/time.js';
 import type { ProgramRun } from '../../input.js';
 import type { TakeoverContext } from '../context.js';
+import { nextRequestId } from '../host/pending-changes.js';
 import { discardProgramRunRecord, logProgramState } from './commands.js';
 import { findProgramOfRun, findRunForProgram, programStartRunsOldestFirst } from './stack.js';
 import type { PackageProgramState, TrackedProgramRun } from './state.js';
-import { nextRequestId } from '../host/pending-changes.js';
 
 /** The exit codes of baton-device. */
 const FREE = 0;

@@ -2,15 +2,18 @@
  * Handles the inputs about this node's programs, which come from the process supervisor (keeper), the watchdog,
  * operators and the programs themselves.
  */
+
+import { batchIntervalMs } from '../../base/batching.js';
 import { findPackage } from '../../base/lookup.js';
 import type { Input } from '../../input.js';
 import type { OperatorAnswer, OperatorRequest } from '../../request.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
+import { evaluateBy } from '../floating/evaluation-schedule.js';
 import { discardProgramRunRecord, logProgramState } from './commands.js';
 import { monitorVanishedPrograms } from './crash.js';
-import { markProgramsToProbeAtStartup } from './stop-verification.js';
 import { findLeftoverProgram } from './leftovers.js';
+import { setDegradedReason } from './monitoring.js';
 import {
   hasProgramFailedOrExited,
   isProgramStopping,
@@ -19,10 +22,8 @@ import {
   programStartRunsOldestFirst,
 } from './stack.js';
 import { addRun, ensureProgramState, removeRun, type TrackedProgramRun } from './state.js';
-import { setDegradedReason } from './monitoring.js';
+import { markProgramsToProbeAtStartup } from './stop-verification.js';
 import { handleWatchdogStatus } from './watchdog.js';
-import { batchIntervalMs } from '../../base/batching.js';
-import { evaluateBy } from '../floating/evaluation-schedule.js';
 
 type Request<Ask> = Extract<OperatorRequest, { ask: Ask }>;
 

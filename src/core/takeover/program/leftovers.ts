@@ -2,6 +2,7 @@
  * Determines what may be left of an exclusive package on this node. A program counts as gone only once that has been
  * verified (rules X4, X5).
  */
+
 import type { Cluster } from '../../../config/cluster.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { OCF_EXIT_CODE } from '../../placement/ocf.js';

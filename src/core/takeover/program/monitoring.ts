@@ -2,6 +2,7 @@
  * Monitors running programs, both through their monitor commands and through the reports that the programs send
  * themselves.
  */
+
 import type { PackageProgram } from '../../../config/cluster.js';
 import type { Ms } from '../../base/time.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';

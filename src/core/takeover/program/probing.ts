@@ -4,6 +4,7 @@
  *
  * Probes are kept apart from the other runs of the package, so no start, stop or shutdown ever waits for one.
  */
+
 import type { PackageProgram } from '../../../config/cluster.js';
 import type { Ms } from '../../base/time.js';
 import { exclusivePackages } from '../../membership/fencing/exclusive.js';

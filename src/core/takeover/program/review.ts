@@ -2,18 +2,20 @@
  * Evaluates the commands that have ended. A failed program is restarted on this node, or the node gives up its package
  * (rule R6).
  */
+
 import { isHeld, nextHold } from '../../base/avoidance.js';
-import type { Ms } from '../../base/time.js';
-import { compareVersions, formatStateVersion } from '../../membership/replication/cluster-state.js';
-import type { LocalPackageState } from '../../environment.js';
-import { clearTakeoverAlarm, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
 import { backOffDelayMs } from '../../base/back-off.js';
+import { findPackage } from '../../base/lookup.js';
+import type { Ms } from '../../base/time.js';
+import type { LocalPackageState } from '../../environment.js';
+import { compareVersions, formatStateVersion } from '../../membership/replication/cluster-state.js';
+import { clearTakeoverAlarm, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { packageEpochIfAllowedToServe, isMonitoringSuspended } from '../floating/serving-permission.js';
 import { discardProgramRunRecord, logProgramState } from './commands.js';
-import { programStopDeferredUntil } from './lifecycle.js';
-import { markProgramsOfMovedAwayPackage, handleFinishedStopProbes } from './stop-verification.js';
 import { isConfirmedStopped } from './leftovers.js';
+import { programStopDeferredUntil } from './lifecycle.js';
+import { detectProgramFailure, clearProgramHealthReportState } from './monitoring.js';
 import { commandResult } from './result.js';
 import {
   hasStartedSuccessfully,
@@ -26,9 +28,8 @@ import {
   programStartRunsOldestFirst,
 } from './stack.js';
 import type { PackageProgramState, TrackedProgramRun } from './state.js';
-import { detectProgramFailure, clearProgramHealthReportState } from './monitoring.js';
+import { markProgramsOfMovedAwayPackage, handleFinishedStopProbes } from './stop-verification.js';
 import { netAwaitedByRoute } from './waiting-route.js';
-import { findPackage } from '../../base/lookup.js';
 
 /**
  * The back-off between restarts. The first restart is immediate, and each further one within the window is delayed

@@ -2,14 +2,15 @@
  * Derives the stack of a package's started programs from the records of their commands. The next program goes on top,
  * and only the top one is stopped. No plan is stored, so a restarted daemon sees the same stack.
  */
+
 import type { Cluster, PackageProgram } from '../../../config/cluster.js';
+import { memoizeByObject } from '../../base/computed-once.js';
+import { findPackage } from '../../base/lookup.js';
 import type { ProgramRun } from '../../input.js';
 import { programsInStartOrder } from '../../placement/programs.js';
+import type { TakeoverContext } from '../context.js';
 import { commandResult } from './result.js';
 import type { PackageProgramState, TrackedProgramRun } from './state.js';
-import type { TakeoverContext } from '../context.js';
-import { findPackage } from '../../base/lookup.js';
-import { memoizeByObject } from '../../base/computed-once.js';
 
 export function programsOfPackage(cluster: Cluster, name: string): readonly PackageProgram[] {
   const pkg = findPackage(cluster, name);

@@ -2,8 +2,10 @@
  * Determines where a package's addresses come among its programs in the start and stop order (rule R3), and when its
  * programs count as started or as released (rule R5).
  */
-import { memoizeByObject } from '../../base/computed-once.js';
+
 import type { Package } from '../../../config/cluster.js';
+import { memoizeByObject } from '../../base/computed-once.js';
+import { findPackage } from '../../base/lookup.js';
 import { isProgram } from '../../placement/programs.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage, type FloatingAddress } from '../floating/floating-address.js';
@@ -17,7 +19,6 @@ import {
   programStartRunsOldestFirst,
   runningProgramCount,
 } from './stack.js';
-import { findPackage } from '../../base/lookup.js';
 
 /** Returns, for each address in configuration order, the number of programs that start before it. */
 const addressPositions = memoizeByObject(({ resources }: Package): readonly number[] => {

@@ -1,13 +1,14 @@
 /** Builds the status of this node's programs for `baton status` and `baton why`. */
+
 import type { Package } from '../../../config/cluster.js';
 import type { Ms } from '../../base/time.js';
+import type { NodeEnvironment } from '../../environment.js';
 import { packagesWithPrograms, programsInStartOrder } from '../../placement/programs.js';
 import type { ProgramStatus } from '../../status.js';
-import type { NodeEnvironment } from '../../environment.js';
 import { findLeftoverProgram } from './leftovers.js';
+import { degradedReason } from './monitoring.js';
 import { hasProgramFailedOrExited, isProgramStopping, isRunInProgress, programStartRunsOldestFirst } from './stack.js';
 import type { PackageProgramState, ProgramStatesByPackage, TrackedProgramRun } from './state.js';
-import { degradedReason } from './monitoring.js';
 
 /** Returns the status of each package's programs, in start order. */
 export function buildProgramStatuses(

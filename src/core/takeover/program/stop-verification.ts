@@ -6,10 +6,11 @@
  *   stale: killed, and never stopped ─────────▶  ▼ │ repeatedly
  *                                              unclean
  */
+
 import type { PackageProgram } from '../../../config/cluster.js';
 import type { Ms } from '../../base/time.js';
-import { BLANK_VERSION, compareVersions, isAfterForce } from '../../membership/replication/cluster-state.js';
 import { exclusivePackages } from '../../membership/fencing/exclusive.js';
+import { BLANK_VERSION, compareVersions, isAfterForce } from '../../membership/replication/cluster-state.js';
 import { programsInStartOrder } from '../../placement/programs.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';

@@ -7,6 +7,7 @@
  *                         instance through the virtual IP or shared files, and its stop command would then stop that instance
  *   storage               never touched, because an unmount writes (rule X6)
  */
+
 import type { PackageProgram } from '../../../config/cluster.js';
 import type { Ms } from '../../base/time.js';
 import type { ClusterState } from '../../membership/replication/cluster-state.js';

@@ -2,9 +2,10 @@
  * Keeps a `route` resource whose network is down from failing its package. The kernel refuses such a route, so the program
  * counts as degraded, and its monitor adds the route when the network returns.
  */
+
 import type { CommandLine, PackageProgram } from '../../../config/cluster.js';
-import { clientNetsByPackage } from '../../configured/client-nets.js';
 import { findPackage } from '../../base/lookup.js';
+import { clientNetsByPackage } from '../../configured/client-nets.js';
 import { isLinkLocal, samePrefix } from '../../wire/ip.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackageOnNet } from '../floating/floating-address.js';

@@ -1,4 +1,5 @@
 /** Rule X7: feeds the watchdog while this node has a lease, or while it holds no resource of any exclusive package. */
+
 import type { Ms } from '../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';

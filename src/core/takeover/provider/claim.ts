@@ -6,17 +6,18 @@
  *     ▲                   │                        │
  *     └──still elsewhere──┘◀───────taken away──────┘
  */
-import type { Cause } from '../../reporting/cause.js';
-import type { Ms } from '../../base/time.js';
-import { clearAlarm, logEvent, raiseAlarm } from '../../reporting/journal.js';
-import { formatStateVersion } from '../../membership/replication/cluster-state.js';
-import type { ProviderAnswer } from '../../io/provider-command.js';
-import type { NodeEnvironment } from '../../environment.js';
+
 import { backOffDelayMs, REPAIR_BACK_OFF_RESET_MS, repairBackOff } from '../../base/back-off.js';
+import type { Ms } from '../../base/time.js';
+import type { NodeEnvironment } from '../../environment.js';
+import type { ProviderAnswer } from '../../io/provider-command.js';
+import { formatStateVersion } from '../../membership/replication/cluster-state.js';
+import type { AlarmKey } from '../../reporting/alarm-key.js';
+import type { Cause } from '../../reporting/cause.js';
+import { clearAlarm, logEvent, raiseAlarm } from '../../reporting/journal.js';
 import { saveRunDirectoryRecord } from '../daemon-run/run-record.js';
 import { apiPacing, type ProviderContext } from './context.js';
 import type { ClaimState, ProviderTarget } from './state.js';
-import type { AlarmKey } from '../../reporting/alarm-key.js';
 
 const POLL_FIRST_MS: Ms = 500;
 const POLL_LONGEST_MS: Ms = 5000;

@@ -1,4 +1,5 @@
 /** Defines the context that the modules for provider addresses share. */
+
 import type { TakeoverContext } from '../context.js';
 import type { ApiPacing, ProviderState, ProviderTarget } from './state.js';
 

@@ -2,18 +2,19 @@
  * Keeps the provider addresses of each package that runs on this node directed here. It follows the packages' local
  * states and never changes them, so the provider's API never causes a failover.
  */
-import type { HealthState } from '../../health/state.js';
+
 import type { Ms } from '../../base/time.js';
+import type { HealthState } from '../../health/state.js';
 import type { Input } from '../../input.js';
-import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { parseProviderAnswer } from '../../io/provider-command.js';
+import type { AlarmKey } from '../../reporting/alarm-key.js';
+import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { saveRunDirectoryRecord } from '../daemon-run/run-record.js';
 import { beginClaim, failingAlarmKey, handleProviderAnswer, isConfirmed, runningEpoch, watchClosely } from './claim.js';
 import type { ProviderContext } from './context.js';
 import { startDueProviderCommands } from './pacing.js';
 import { advanceStandbyTests } from './standby-test.js';
 import { providerTargets } from './state.js';
-import type { AlarmKey } from '../../reporting/alarm-key.js';
 
 const UNCONFIRMED_ALARM_AFTER_MS: Ms = 10_000;
 

@@ -2,16 +2,17 @@
  * Has a standby node ask the provider who has an address, so that expired credentials or a blocked API show before a
  * failover needs them. There is one test for each account, however many addresses it has, and no claim waits for it.
  */
+
 import type { Cluster } from '../../../config/cluster.js';
 import { memoizeByObject } from '../../base/computed-once.js';
 import type { Ms } from '../../base/time.js';
 import type { Input } from '../../input.js';
-import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { parseProviderAnswer, PROVIDER_RUN_PREFIX, providerCommandOptions } from '../../io/provider-command.js';
+import type { AlarmKey } from '../../reporting/alarm-key.js';
+import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { FAILURES_UNTIL_ALARM, RETRY_AFTER_MAX_MS, retryDelayMs } from './claim.js';
 import { apiPacing, type ProviderContext } from './context.js';
 import { providerTargets, type ProviderTarget, type StandbyTest } from './state.js';
-import type { AlarmKey } from '../../reporting/alarm-key.js';
 
 /** A node that has just started may be about to get the package, and then needs no test. */
 const FIRST_TEST_AFTER_MS: Ms = 1000;

@@ -1,4 +1,5 @@
 /** Defines the state of this node's provider addresses, and lists the addresses that it may have to claim. */
+
 import type { Cluster } from '../../../config/cluster.js';
 import type { ProviderAddress } from '../../../config/model/provider-address.js';
 import { memoizeByObject } from '../../base/computed-once.js';

@@ -1,9 +1,10 @@
 /** Builds the part of a package's status that is about its provider addresses. */
-import type { Ms } from '../../base/time.js';
+
 import { findPackage } from '../../base/lookup.js';
+import type { Ms } from '../../base/time.js';
+import type { NodeEnvironment } from '../../environment.js';
 import type { MembershipState } from '../../membership/state.js';
 import type { PackageStatus, ProviderAddressStatus, ProviderStatus } from '../../status.js';
-import type { NodeEnvironment } from '../../environment.js';
 import { describeHolder } from './claim.js';
 import { providerTargets, type ProviderState, type ProviderTarget } from './state.js';
 

@@ -1,8 +1,9 @@
 /** Records what became of the connections of a drain, for the event log and for the status of every node. */
-import type { Cause } from '../../reporting/cause.js';
+
 import type { Ms } from '../../base/time.js';
-import { compareVersions, type ClusterState } from '../../membership/replication/cluster-state.js';
 import type { DrainOutcome } from '../../io/relay.js';
+import { compareVersions, type ClusterState } from '../../membership/replication/cluster-state.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { PackageStatus } from '../../status.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';

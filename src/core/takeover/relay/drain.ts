@@ -1,18 +1,19 @@
 /** Counts and resets the connections of a drain through the driver, runs the `onDrain` command and reports progress. */
-import type { Ms } from '../../base/time.js';
-import type { Input } from '../../input.js';
-import { lastOutputLineAsErrorSuffix } from '../../reporting/journal.js';
+
 import { findPackage } from '../../base/lookup.js';
-import { compareVersions, type ClusterState } from '../../membership/replication/cluster-state.js';
-import { DRAIN_HOOK_PREFIX, type ConnectionsCounted, type DrainAction } from '../../io/relay.js';
+import type { Ms } from '../../base/time.js';
 import { secretsInCommand } from '../../configured/secret.js';
-import type { PackageStatus } from '../../status.js';
 import type { NodeEnvironment } from '../../environment.js';
+import type { Input } from '../../input.js';
+import { DRAIN_HOOK_PREFIX, type ConnectionsCounted, type DrainAction } from '../../io/relay.js';
+import { hasMoveInProgress } from '../../membership/moves/move.js';
+import { compareVersions, type ClusterState } from '../../membership/replication/cluster-state.js';
+import { lastOutputLineAsErrorSuffix } from '../../reporting/journal.js';
+import type { PackageStatus } from '../../status.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { routableAddressesOfPackage } from '../floating/floating-address.js';
 import { packageOfRelayId, relayId, type OutgoingRelay, type RelayState } from './state.js';
-import { hasMoveInProgress } from '../../membership/moves/move.js';
 
 const COUNT_INTERVAL_MIN_MS: Ms = 250;
 const COUNT_INTERVAL_MAX_MS: Ms = 2000;

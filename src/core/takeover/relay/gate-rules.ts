@@ -1,4 +1,5 @@
 /** Translates the relayed moves into the rules that the gate needs for them. */
+
 import type { GateRelay } from '../../io/relay.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage, routableAddressesOfPackage } from '../floating/floating-address.js';

@@ -1,4 +1,5 @@
 /** Implements the destination node's side of a path test (`path-test.ts`). */
+
 import { ARRIVAL, encodePathTestMessage, type PathTestFrame, type PathTestRequest } from '../../wire/path-test.js';
 import type { TakeoverContext } from '../context.js';
 import { LISTEN_MS, listenForTestFrames, localEnd, sendTestFrames } from './path-frames.js';

@@ -1,8 +1,9 @@
 /** Determines how a relayed move changes what the membership stage allows this node to serve. */
+
+import { isRelayed, hasMoveInProgress } from '../../membership/moves/move.js';
 import { compareVersions, type StateVersion } from '../../membership/replication/cluster-state.js';
 import type { TakeoverContext } from '../context.js';
 import { isBeforeSwitch } from './state.js';
-import { isRelayed, hasMoveInProgress } from '../../membership/moves/move.js';
 
 /**
  * Returns the epoch under which this node may run the package if it has a lease, or null if it may not.

@@ -2,14 +2,17 @@
  * The entry point for relayed moves, which the virtual IPs' evaluation calls. `state.relays` exists only while
  * this node has something to do with such a move.
  */
+
 import type { Ms } from '../../base/time.js';
-import type { Input } from '../../input.js';
-import { compareVersions } from '../../membership/replication/cluster-state.js';
-import { relayedMoves } from '../../membership/moves/relayed-move.js';
-import type { GateRelay } from '../../io/relay.js';
 import { retainEntries } from '../../configured/removed-names.js';
+import type { Input } from '../../input.js';
+import type { GateRelay } from '../../io/relay.js';
+import { hasMoveInProgress } from '../../membership/moves/move.js';
+import { relayedMoves } from '../../membership/moves/relayed-move.js';
+import { compareVersions } from '../../membership/replication/cluster-state.js';
 import { startAnnouncementBurst } from '../announce/announce.js';
 import type { TakeoverContext } from '../context.js';
+import { evaluateBy } from '../floating/evaluation-schedule.js';
 import { floatingAddressesOfPackage } from '../floating/floating-address.js';
 import { activeNicForNet } from '../host/own-nets.js';
 import type { TakeoverState } from '../state.js';
@@ -25,8 +28,6 @@ import {
   type OutgoingRelay,
   type RelayState,
 } from './state.js';
-import { hasMoveInProgress } from '../../membership/moves/move.js';
-import { evaluateBy } from '../floating/evaluation-schedule.js';
 
 /** Records what the input reports about relayed moves. Call it before the gate's state is updated from the input. */
 export function applyInputToRelays(context: TakeoverContext, input: Input): void {

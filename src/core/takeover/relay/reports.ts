@@ -1,8 +1,10 @@
 /** Sends this node's progress in relayed moves to the other nodes, and records theirs. */
-import type { Ms } from '../../base/time.js';
+
 import { packageIndex } from '../../base/lookup.js';
-import { compareVersions, formatStateVersion, type StateVersion } from '../../membership/replication/cluster-state.js';
+import type { Ms } from '../../base/time.js';
+import { isRelayed, type RelayedPlacement } from '../../membership/moves/move.js';
 import { relayedMoves } from '../../membership/moves/relayed-move.js';
+import { compareVersions, formatStateVersion, type StateVersion } from '../../membership/replication/cluster-state.js';
 import { otherNodeNames } from '../../membership/state.js';
 import { PART_KIND } from '../../wire/part.js';
 import {
@@ -24,7 +26,6 @@ import { isReturningSegments } from './reversal.js';
 import { mayHoldAddresses, silenceTimeoutMs } from './source.js';
 import { initialRelayState, isBeforeSwitch, relayId, type IncomingRelay, type RelayState } from './state.js';
 import { mayAcceptThroughRelay, possibleRules } from './written-rules.js';
-import { isRelayed, type RelayedPlacement } from '../../membership/moves/move.js';
 
 /** For how many heartbeat intervals the result of a drain is repeated. */
 const RESULT_HEARTBEATS = 2;

@@ -5,11 +5,12 @@
  *   new node   returning ──"returning"──▶        tracking ──▶ forwarding and draining
  *   old node   forwarding and draining ──"draining"──▲            └──"switched"──▶ holds the addresses, returning
  */
+
+import { isRelayed } from '../../membership/moves/move.js';
+import { orderForNode } from '../../membership/moves/order.js';
 import { compareVersions, type Placement } from '../../membership/replication/cluster-state.js';
 import type { TakeoverContext } from '../context.js';
 import type { IncomingRelay, OutgoingRelay } from './state.js';
-import { isRelayed } from '../../membership/moves/move.js';
-import { orderForNode } from '../../membership/moves/order.js';
 
 /** Returns whether the placement moves the package back to the node from which it came in the move `earlier`. */
 export function reverses(placement: Placement | undefined, earlier: OutgoingRelay | IncomingRelay): boolean {

@@ -9,15 +9,17 @@
  *
  * Before the switch, the node can abandon the relay and release the package as in an ordinary move.
  */
-import type { Cause } from '../../reporting/cause.js';
-import { compareVersions } from '../../membership/replication/cluster-state.js';
-import type { Ms } from '../../base/time.js';
+
 import { findPackage } from '../../base/lookup.js';
-import { maxMoveDelayFromProgramsMs } from '../../placement/programs.js';
-import { placementReasons } from '../../membership/replication/reasons.js';
+import type { Ms } from '../../base/time.js';
 import { RELAY_LINGER_MS } from '../../io/relay.js';
-import { logEvent } from '../alarms.js';
 import { forwardingMs } from '../../io/relay.js';
+import { type RelayedPlacement, hasMoveInProgress, isRelayOrdered } from '../../membership/moves/move.js';
+import { compareVersions } from '../../membership/replication/cluster-state.js';
+import { placementReasons } from '../../membership/replication/reasons.js';
+import { maxMoveDelayFromProgramsMs } from '../../placement/programs.js';
+import type { Cause } from '../../reporting/cause.js';
+import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage } from '../floating/floating-address.js';
 import { mayPassGate } from '../floating/gate-request.js';
@@ -28,7 +30,6 @@ import { askAboutConnections, runDrainHook } from './drain.js';
 import { isStepInEffect } from './gate-rules.js';
 import { isComingBack, isReturningSegments } from './reversal.js';
 import { hasSourceSwitched, isBeforeSwitch, isDraining, type OutgoingRelay, type RelayState } from './state.js';
-import { type RelayedPlacement, hasMoveInProgress, isRelayOrdered } from '../../membership/moves/move.js';
 
 /** How long a stopping daemon keeps forwarding. It covers two rounds of announcements. */
 export const FORWARDING_AT_STOP_MS: Ms = 300;

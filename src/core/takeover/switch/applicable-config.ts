@@ -2,8 +2,9 @@
  * Computes the part of an interface configuration that a target interface can accept. The rest is not moved, so that it
  * cannot make the whole move fail.
  */
-import { ipFamily, samePrefix } from '../../wire/ip.js';
+
 import type { NicObservation, Route } from '../../input.js';
+import { ipFamily, samePrefix } from '../../wire/ip.js';
 import type { NicConfig } from '../nic-config/nic-config.js';
 
 /**

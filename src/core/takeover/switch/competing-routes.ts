@@ -4,6 +4,7 @@
  * interface has no carrier. baton removes these routes and leaves the address. The standby loses nothing, because a
  * failover brings the network's own routes to the same destinations.
  */
+
 import type { Address, NicObservation, Route } from '../../input.js';
 import { isFromRouterAdvertisement } from '../nic-config/advertised-routes.js';
 import { addressKey, metricOf, routeKey } from '../nic-config/identity.js';

@@ -3,14 +3,15 @@
  * and does not use the local address (RFC 4862 section 5.4.5). baton accepts that, and makes the kernel repeat the
  * detection once a minute and whenever the address moves.
  */
+
 import type { NodeNet } from '../../../config/cluster.js';
 import type { Ms } from '../../base/time.js';
 import type { NicObservation } from '../../input.js';
+import { isMovableAddress } from '../../io/movable-address.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
-import { hasFailedDad, IFA_F_TENTATIVE } from '../nic-config/identity.js';
 import { primaryAndStandbyNics } from '../host/own-nets.js';
-import { isMovableAddress } from '../../io/movable-address.js';
+import { hasFailedDad, IFA_F_TENTATIVE } from '../nic-config/identity.js';
 import type { NetState } from './state.js';
 
 /**

@@ -5,11 +5,12 @@
  * to the standby, and later back to the primary with the addresses. If they stayed, the kernel would drop them when the
  * address is removed from the primary, and would reject the routes that are yet to come.
  */
+
 import type { NodeNet } from '../../../config/cluster.js';
 import type { Ms } from '../../base/time.js';
 import type { Route } from '../../input.js';
-import { isFromRouterAdvertisement } from '../nic-config/advertised-routes.js';
 import type { TakeoverContext } from '../context.js';
+import { isFromRouterAdvertisement } from '../nic-config/advertised-routes.js';
 import {
   BATON_ADDRESS_PROTOCOL,
   addressKey,
@@ -19,8 +20,8 @@ import {
 } from '../nic-config/identity.js';
 import { type NicConfig, readNicConfig } from '../nic-config/nic-config.js';
 import { isDownByPolling } from './nic-selection.js';
-import { isRouteFromScript } from './substitute-routes.js';
 import type { NetState } from './state.js';
+import { isRouteFromScript } from './substitute-routes.js';
 
 /** The time allowed from the first address to the last route, on a host that is busy booting. */
 const HOST_CONFIGURATION_MS: Ms = 2000;

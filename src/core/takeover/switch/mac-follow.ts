@@ -14,21 +14,22 @@
  * The original MAC address of each interface is saved in switch.json, so that a change interrupted by a crash can be
  * completed or undone.
  */
-import type { KernelNetworkChange } from '../../action.js';
-import { describeNicHealth } from '../../health/interfaces/verdict.js';
+
 import type { NodeNet } from '../../../config/cluster.js';
-import { derivePlaceholderMac } from '../../wire/mac.js';
+import type { KernelNetworkChange } from '../../action.js';
 import type { Ms } from '../../base/time.js';
+import { describeNicHealth } from '../../health/interfaces/verdict.js';
+import { derivePlaceholderMac } from '../../wire/mac.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
-import { beginMacTest, endMacTest, hasMacReachabilityTest, macTestResult } from '../mac/mac-test.js';
+import { buildRunDirectoryRecord } from '../daemon-run/run-record.js';
 import { findNetConfig, primaryAndStandbyNics } from '../host/own-nets.js';
 import { requestKernelChange } from '../host/pending-changes.js';
-import { buildRunDirectoryRecord } from '../daemon-run/run-record.js';
+import { beginMacTest, endMacTest, hasMacReachabilityTest, macTestResult } from '../mac/mac-test.js';
 import { reasonNicCannotTakeAddresses, isDownByPolling } from './nic-selection.js';
 import type { KernelChangePlan } from './plan-draft.js';
-import type { PendingMacMove, MacChange, NetState, NetChangeRequest } from './state.js';
 import { awaitObservation, pendingChange, unobservedNics } from './progress.js';
+import type { PendingMacMove, MacChange, NetState, NetChangeRequest } from './state.js';
 
 /** An interface that was set down to change its MAC address must regain carrier within this time. */
 const CARRIER_TIMEOUT_MS: Ms = 10_000;

@@ -6,33 +6,38 @@
  * Nothing else is decided for the network while the change is in progress, or until the affected interfaces have been
  * observed again.
  */
-import { nextHold } from '../../base/avoidance.js';
-import type { KernelNetworkChange } from '../../action.js';
+
 import type { NodeNet } from '../../../config/cluster.js';
+import type { KernelNetworkChange } from '../../action.js';
+import { nextHold } from '../../base/avoidance.js';
+import { backOffDelayMs } from '../../base/back-off.js';
 import type { Ms } from '../../base/time.js';
+import { isAvoidedForLoss } from '../../health/interfaces/verdict.js';
 import type { NicObservation, KernelStepFailure } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';
-import { isFromRouterAdvertisement, isCopiedRaRoute } from '../nic-config/advertised-routes.js';
 import { startAnnouncementBurst, cancelAnnouncements } from '../announce/announce.js';
-import { backOffDelayMs } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
-import { enablePromoteSecondaries } from '../nic-config/dependent-addresses.js';
-import { floatingAddresses } from '../floating/floating-address.js';
-import { neighborKey } from '../nic-config/identity.js';
-import { onlyMonitors } from '../host/involvement.js';
-import { recordKernelSteps, type OwnedResources } from '../host/owned-resources.js';
-import { primaryNicNames, netsOfNic, primaryAndStandbyNics, otherObservedNics } from '../host/own-nets.js';
-import { requestKernelChange } from '../host/pending-changes.js';
-import { withAgedLifetimes, type NicConfig } from '../nic-config/nic-config.js';
 import { saveRunDirectoryRecord, buildRunDirectoryRecord } from '../daemon-run/run-record.js';
+import { floatingAddresses } from '../floating/floating-address.js';
+import { onlyMonitors } from '../host/involvement.js';
+import { primaryNicNames, netsOfNic, primaryAndStandbyNics, otherObservedNics } from '../host/own-nets.js';
+import { recordKernelSteps, type OwnedResources } from '../host/owned-resources.js';
+import { requestKernelChange } from '../host/pending-changes.js';
+import { isFromRouterAdvertisement, isCopiedRaRoute } from '../nic-config/advertised-routes.js';
+import { enablePromoteSecondaries } from '../nic-config/dependent-addresses.js';
+import { neighborKey } from '../nic-config/identity.js';
+import { withAgedLifetimes, type NicConfig } from '../nic-config/nic-config.js';
 import { countDroppedInput } from '../state.js';
-import { isDadRetryDue, duplicateAddressesOfNet } from './duplicate.js';
 import { nicConfigApplicableToTarget } from './applicable-config.js';
+import { isDadRetryDue, duplicateAddressesOfNet } from './duplicate.js';
+import { recordRestoredAddresses } from './host-scripts.js';
 import { existingAddressesAndRoutesOnStandby, forgetMissingItems } from './learning.js';
 import { withoutUnavailableAddresses } from './leased-addresses.js';
 import { startStandbyMacTestIfNeeded, prependMacSteps, forgetMacOfChange } from './mac-follow.js';
+import { recordSuppliedAddresses } from './own-addresses.js';
 import type { AddressMovePlanInput, KernelChangePlan } from './plan-draft.js';
 import { planAddressMove } from './plan.js';
+import { awaitChange, awaitObservation, pendingChange, setUnfinished } from './progress.js';
 import { pruneRefusedRoutes, recordRefusedRoute, withoutRefusedRoutes } from './refused-routes.js';
 import {
   type PendingNetChange,
@@ -41,10 +46,6 @@ import {
   type NetChangeRequest,
   forgetPreviousInterface,
 } from './state.js';
-import { awaitChange, awaitObservation, pendingChange, setUnfinished } from './progress.js';
-import { recordSuppliedAddresses } from './own-addresses.js';
-import { recordRestoredAddresses } from './host-scripts.js';
-import { isAvoidedForLoss } from '../../health/interfaces/verdict.js';
 
 /**
  * A change that takes longer than this raises an alarm. The netlink worker normally answers within milliseconds, or

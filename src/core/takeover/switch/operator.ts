@@ -1,14 +1,15 @@
 /** Handles an operator's requests about interface failover: a manual switch to another interface, a lock, and an unlock. */
-import type { Cause } from '../../reporting/cause.js';
-import { describeNicHealth } from '../../health/interfaces/verdict.js';
-import { hasConfiguredNic, configuredNicNames } from '../../health/interfaces/nic-index.js';
+
 import type { Ms } from '../../base/time.js';
+import { hasConfiguredNic, configuredNicNames } from '../../health/interfaces/nic-index.js';
+import { describeNicHealth } from '../../health/interfaces/verdict.js';
 import { isClusterRequest } from '../../io/request-fields.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { OperatorAnswer, OperatorRequest, RefusalCode } from '../../request.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
-import { primaryAndStandbyNics } from '../host/own-nets.js';
 import { saveRunDirectoryRecord } from '../daemon-run/run-record.js';
+import { primaryAndStandbyNics } from '../host/own-nets.js';
 import { beginNetChange, planNetChange } from './net-change.js';
 import { bestAlternativeNic, reasonNicCannotTakeAddresses, lockedByText, healthWithReason } from './nic-selection.js';
 import { isNetBusy } from './progress.js';

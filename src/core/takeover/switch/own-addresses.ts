@@ -2,12 +2,14 @@
  * Watches the addresses that the configuration gives this node. It probes for those that the host lacks at startup
  * before baton adds them (RFC 5227 section 2.1), and raises an alarm if one stays missing or another host uses it.
  */
+
 import type { ClusterNode, IpPrefix, NodeNet } from '../../../config/cluster.js';
 import { memoizeByObject } from '../../base/computed-once.js';
-import { buildAddressProbeFrame } from '../../health/targets/target-frames.js';
 import type { Ms } from '../../base/time.js';
-import type { Address } from '../../input.js';
 import { isRoutedNet } from '../../configured/routed.js';
+import { buildAddressProbeFrame } from '../../health/targets/target-frames.js';
+import type { Address } from '../../input.js';
+import type { MissingAddress } from '../../reporting/alarm.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import { isOwnMac, parseAddressClaim } from '../announce/claim.js';
 import type { TakeoverContext } from '../context.js';
@@ -15,7 +17,6 @@ import { onlyMonitors } from '../host/involvement.js';
 import { findNetConfig, primaryAndStandbyNics } from '../host/own-nets.js';
 import { addressesOfNet, isLeftToHost, isSupplied, leaseInSubnet } from './leased-addresses.js';
 import type { NetState } from './state.js';
-import type { MissingAddress } from '../../reporting/alarm.js';
 
 const PROBES = 3;
 const PROBE_INTERVAL_MS: Ms = 100;

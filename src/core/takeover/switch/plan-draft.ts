@@ -2,6 +2,7 @@
  * Defines the input for planning an address move, and the plan under construction: its steps so far, each with the step
  * that undoes it.
  */
+
 import type { IpPrefix } from '../../../config/cluster.js';
 import type { KernelNetworkChange } from '../../action.js';
 import type { NicObservation } from '../../input.js';

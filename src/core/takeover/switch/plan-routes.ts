@@ -11,6 +11,7 @@
  * while a route says that it is on-link, both during the move and during an undo. Such routes never form a multipath
  * route.
  */
+
 import type { Route } from '../../input.js';
 import {
   isFromRouterAdvertisement,

@@ -2,6 +2,7 @@
  * Tracks the addresses, routes, neighbor entries and multicast groups that a standby interface had before a network
  * moved to it. They are not recorded as part of the network, and they never move.
  */
+
 import { addressKey, neighborKey, canonicalRouteText } from '../nic-config/identity.js';
 import type { NicConfig } from '../nic-config/nic-config.js';
 import type { PreexistingNicConfigKeys } from './state.js';

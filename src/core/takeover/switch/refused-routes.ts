@@ -3,18 +3,19 @@
  * failed interface. The network therefore moves at once without it, an alarm names the route, and baton retries it at
  * increasing intervals.
  */
-import type { KernelNetworkChange } from '../../action.js';
+
 import type { NodeNet } from '../../../config/cluster.js';
+import type { KernelNetworkChange } from '../../action.js';
+import { backOffDelayMs } from '../../base/back-off.js';
 import type { Ms } from '../../base/time.js';
 import type { KernelStepFailure } from '../../input.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
-import { routeForNic } from '../nic-config/advertised-routes.js';
-import { backOffDelayMs } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
+import { routeForNic } from '../nic-config/advertised-routes.js';
 import { canonicalRouteText } from '../nic-config/identity.js';
 import type { NicConfig } from '../nic-config/nic-config.js';
-import { originalRoute } from './substitute-routes.js';
 import type { NetState, RefusedRoute } from './state.js';
+import { originalRoute } from './substitute-routes.js';
 
 const RETRY_INITIAL_MS: Ms = 30_000;
 const RETRY_MAX_MS: Ms = 3_600_000;

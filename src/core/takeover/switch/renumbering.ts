@@ -3,18 +3,19 @@
  * to be a lease. Such an address carries baton's protocol tag on the primary interface. Any other address belongs to the
  * host, and stays (invariant S6).
  */
+
 import type { NodeNet } from '../../../config/cluster.js';
-import type { Cause } from '../../reporting/cause.js';
 import type { Address, NicObservation } from '../../input.js';
+import type { Cause } from '../../reporting/cause.js';
 import type { TakeoverContext } from '../context.js';
+import { configuredAddressKeys } from '../host/own-nets.js';
+import { hasPendingChange } from '../host/pending-changes.js';
 import {
   detachRoutesFromLeavingSources,
   enablePromoteSecondaries,
   endangersSecondaries,
 } from '../nic-config/dependent-addresses.js';
 import { addressKey, BATON_ADDRESS_PROTOCOL } from '../nic-config/identity.js';
-import { hasPendingChange } from '../host/pending-changes.js';
-import { configuredAddressKeys } from '../host/own-nets.js';
 import { isSupplied } from './leased-addresses.js';
 import { beginNetChange } from './net-change.js';
 import { KernelChangePlan } from './plan-draft.js';

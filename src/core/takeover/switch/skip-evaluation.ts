@@ -1,25 +1,26 @@
 /** Decides when a network must be evaluated for an interface failover or a repair. */
-import { failbackHeldUntil, replacementsFor } from '../../health/interfaces/verdict.js';
+
 import type { NodeNet } from '../../../config/cluster.js';
-import type { NicHealthVerdict } from '../../health/interfaces/nic-state.js';
+import { REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
 import type { Ms } from '../../base/time.js';
+import type { NicHealthVerdict } from '../../health/interfaces/nic-state.js';
+import { failbackHeldUntil, replacementsFor } from '../../health/interfaces/verdict.js';
 import type { Input } from '../../input.js';
 import { isLinkProbeFrame } from '../../wire/link-probe.js';
-import { REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
 import type { TakeoverContext } from '../context.js';
 import { primaryAndStandbyNics } from '../host/own-nets.js';
-import { netChangeTimeoutAt } from './net-change.js';
-import { earliestFailbackAt, FAILED_NIC_RETRY_DELAY_MS, startupGraceEndsAt } from './nic-selection.js';
+import { failureAlarmExpiresAt } from './active-nic.js';
 import { hostScriptsWaitUntil } from './host-scripts.js';
 import { hostConfigurationEndsAt } from './late-config.js';
 import { nextNicConfigRemovalSettlesAt } from './learning.js';
-import { standbyCarrierDeadline } from './mac-follow.js';
-import { ownAddressDeadlines } from './own-addresses.js';
-import { routesRefusedOn } from './refused-routes.js';
 import { linkLossRestoreAt } from './link-loss.js';
-import type { NetState } from './state.js';
+import { standbyCarrierDeadline } from './mac-follow.js';
+import { netChangeTimeoutAt } from './net-change.js';
+import { earliestFailbackAt, FAILED_NIC_RETRY_DELAY_MS, startupGraceEndsAt } from './nic-selection.js';
+import { ownAddressDeadlines } from './own-addresses.js';
 import { isNetBusy } from './progress.js';
-import { failureAlarmExpiresAt } from './active-nic.js';
+import { routesRefusedOn } from './refused-routes.js';
+import type { NetState } from './state.js';
 
 /**
  * Returns whether nothing about the network has changed since its last evaluation, which is true of most networks for

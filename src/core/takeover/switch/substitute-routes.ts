@@ -4,6 +4,7 @@
  * standby therefore gets such routes with their metric raised by one and with a protocol number of their own. They
  * become the original routes again on the primary.
  */
+
 import type { Route } from '../../input.js';
 
 /**

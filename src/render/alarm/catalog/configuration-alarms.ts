@@ -1,7 +1,8 @@
 /** The catalog entries of the alarms about the configuration. */
-import { type AlarmEntries, advised } from '../entry.js';
-import type { AlarmFacts } from '../../../core/reporting/alarm.js';
+
 import { shellWord } from '../../../config/shell-quote.js';
+import type { AlarmFacts } from '../../../core/reporting/alarm.js';
+import { type AlarmEntries, advised } from '../entry.js';
 
 export const CONFIGURATION_ALARMS = {
   'other-file': {

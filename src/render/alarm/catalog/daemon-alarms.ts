@@ -1,4 +1,5 @@
 /** The catalog entries of the alarms about batond and its auxiliary processes. */
+
 import { describeProcessHiding } from '../../wording/process-hiding.js';
 import { advised, type AlarmEntries } from '../entry.js';
 

@@ -1,8 +1,9 @@
 /** The catalog entries of the alarms about quorum, the arbiter and fencing. */
-import { type AlarmEntries, advised } from '../entry.js';
+
 import type { AlarmFacts } from '../../../core/reporting/alarm.js';
 import type { AlarmWords } from '../../../core/status.js';
 import { quorumWaitWords } from '../../wording/status-details.js';
+import { type AlarmEntries, advised } from '../entry.js';
 
 export const QUORUM_ALARMS = {
   'no-quorum': {

@@ -1,4 +1,5 @@
 /** Defines strategies for faults that spare the active node (rule S25), and for the transfer of the coordinator's role. */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
 import { faultAt, type Injection } from '../injection.js';

@@ -2,11 +2,12 @@
  * Defines fault injection strategies for the steps of a configuration change, and for a planned daemon restart, during
  * which the node may keep serving for a grace period.
  */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
+import { COORDINATOR_PLACEHOLDER, PACKAGE_OWNER_PLACEHOLDER } from '../fault-kinds.js';
 import { faultAt, type Injection } from '../injection.js';
 import { chance, pick, shuffled } from '../sampling.js';
-import { COORDINATOR_PLACEHOLDER, PACKAGE_OWNER_PLACEHOLDER } from '../fault-kinds.js';
 import type { GeneratedCluster } from '../topology.js';
 import {
   buildClusterFromSpec,

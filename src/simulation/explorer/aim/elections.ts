@@ -1,8 +1,8 @@
 /** Defines strategies for elections, votes and changes of voters at the worst moments. */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { FaultInjectionStrategy } from './fixture.js';
-import { movePackageAt } from './partitions.js';
 import { faultAt } from '../injection.js';
+import type { FaultInjectionStrategy } from './fixture.js';
 import {
   FIRST_INJECTION_MS,
   buildClusterFromSpec,
@@ -13,6 +13,7 @@ import {
   sometimesWithoutRelays,
   type GeneratedClusterAndSchedule,
 } from './fixture.js';
+import { movePackageAt } from './partitions.js';
 
 /**
  * Generates a run that favors a candidate with outdated state. Two voters miss the newest package placement. When the

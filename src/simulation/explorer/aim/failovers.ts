@@ -3,10 +3,11 @@
  * leader checks (which pass only on a service's own leader). All use the default limits on moves, `movesMax` and
  * `movesWindow`.
  */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
-import { faultAt, type Injection } from '../injection.js';
 import { leaderChangeFaults } from '../check-faults.js';
+import { faultAt, type Injection } from '../injection.js';
 import { chance, pick, shuffled, randomDuration } from '../sampling.js';
 import {
   FIRST_INJECTION_MS,

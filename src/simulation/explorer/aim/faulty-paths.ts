@@ -2,6 +2,7 @@
  * Defines the strategy for the table of paths. One cable, trunk, switch, router's link or node of a link monitor is dead,
  * works in one direction, loses frames or is slow, amid noise that must not change the place that baton names (rule S26).
  */
+
 import { scenarioSchema } from '../../../../drivers/scenario/scenario.js';
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';

@@ -1,4 +1,5 @@
 /** Defines the strategy in which nodes boot with files that were left on their disks: an edited one, or an older one. */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
 import { faultAt, type Injection } from '../injection.js';

@@ -2,9 +2,10 @@
  * Builds the simulated cluster for a fault injection strategy. The cluster is as small as possible, and the strategy
  * chooses every detail.
  */
+
+import { scenarioSchema } from '../../../../drivers/scenario/scenario.js';
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
-import { scenarioSchema } from '../../../../drivers/scenario/scenario.js';
 import type { Injection } from '../injection.js';
 import type { InjectionSchedule } from '../schedule.js';
 import { addStorageNetToConfig, addStorageNetToTopology } from '../storage-network.js';

@@ -1,10 +1,10 @@
 /** Defines strategies for NICs, trunks and heartbeat paths whose failure is hard to detect. */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { FaultInjectionStrategy } from './fixture.js';
-import { chance, pick } from '../sampling.js';
-import { movePackageAt } from './partitions.js';
-import { endToEndLossFault } from '../network-noise.js';
 import { faultAt } from '../injection.js';
+import { endToEndLossFault } from '../network-noise.js';
+import { chance, pick } from '../sampling.js';
+import type { FaultInjectionStrategy } from './fixture.js';
 import {
   FIRST_INJECTION_MS,
   buildClusterFromSpec,
@@ -14,6 +14,7 @@ import {
   type GeneratedClusterAndSchedule,
   type StrategyClusterSpec,
 } from './fixture.js';
+import { movePackageAt } from './partitions.js';
 
 /** Timing settings with fast NIC polling, so that a failed NIC is detected quickly. */
 const POLLED = { ...FAST_ELECTION_TIMING, poll: '100ms' };

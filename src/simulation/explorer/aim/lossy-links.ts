@@ -2,6 +2,7 @@
  * Defines the strategy for links that are bad but not dead. It combines at most one fault that baton must locate with
  * faults that must not be blamed on any interface (rules S26 and L13).
  */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
 import { faultAt, type Injection } from '../injection.js';

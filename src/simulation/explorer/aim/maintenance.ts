@@ -2,12 +2,11 @@
  * Defines strategies for events in a healthy cluster: moves, restarts, new configuration files, lost disks and foreign
  * addresses.
  */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { FaultInjectionStrategy } from './fixture.js';
-import { chance, pick } from '../sampling.js';
 import { faultAt, type Injection } from '../injection.js';
-import { clusterSpecWithRoutes } from './link-detection.js';
-import { movePackageAt } from './partitions.js';
+import { chance, pick } from '../sampling.js';
+import type { FaultInjectionStrategy } from './fixture.js';
 import {
   FIRST_INJECTION_MS,
   buildClusterFromSpec,
@@ -18,6 +17,8 @@ import {
   TWO_PACKAGES,
   type GeneratedClusterAndSchedule,
 } from './fixture.js';
+import { clusterSpecWithRoutes } from './link-detection.js';
+import { movePackageAt } from './partitions.js';
 
 /**
  * Pauses the active node's daemon between the steps (arm, check, act) of an update to its gate, the nftables rules that

@@ -2,12 +2,13 @@
  * Defines strategies in which a node misses one step of a configuration change: the new cluster state, its commit, or
  * the whole change.
  */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
+import { COORDINATOR_PLACEHOLDER } from '../fault-kinds.js';
 import { faultAt, type Injection } from '../injection.js';
 import { chance, pick, shuffled } from '../sampling.js';
 import type { GeneratedCluster } from '../topology.js';
-import { COORDINATOR_PLACEHOLDER } from '../fault-kinds.js';
 import { CONFIG_CHANGE_AT_MS, CONFIG_PLAN_TO_APPLY_DELAY_MS, CONFIG_CHANGE_TIMING } from './config-changes.js';
 import {
   buildClusterFromSpec,

@@ -1,4 +1,5 @@
 /** Defines a strategy for pairs without a ping target. No fault gives the active node a reason to lose its package (S10). */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
 import { faultAt } from '../injection.js';

@@ -1,11 +1,12 @@
 /** Defines strategies that partition the cluster while leases are running, to provoke two owners of one address. */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
-import type { FaultInjectionStrategy } from './fixture.js';
 import { drawTargetLoss } from '../cluster-file.js';
-import { faultAt, type Injection } from '../injection.js';
 import { HEURISTICS_FENCE_AGENT } from '../cluster-file.js';
+import { faultAt, type Injection } from '../injection.js';
 import { chance, pick, shuffled } from '../sampling.js';
+import type { FaultInjectionStrategy } from './fixture.js';
 import {
   FIRST_INJECTION_MS,
   buildClusterFromSpec,

@@ -1,4 +1,5 @@
 /** Defines a fault injection strategy for node priorities, weighted health checks and `failbackDelay`. */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import { faultAt } from '../injection.js';
 import { chance, pick, randomDuration } from '../sampling.js';

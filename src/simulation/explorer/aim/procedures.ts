@@ -1,8 +1,9 @@
 /** Defines strategies in which an operator follows the procedures of the manual, and makes only true statements. */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
-import { chance, pick, pickWeighted, randomDuration, shuffled } from '../sampling.js';
 import { ARBITER } from '../../invariant/voter-conditions.js';
+import { chance, pick, pickWeighted, randomDuration, shuffled } from '../sampling.js';
 import type { FaultInjectionStrategy, GeneratedClusterAndSchedule } from './fixture.js';
 import { Site, START_MS, VOTERS_SETTLE_MS, SERVICE_DUE_MS } from './site.js';
 

@@ -1,9 +1,10 @@
 /** Defines strategies that start and stop programs while the programs, their daemon or their node fail. */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
 import { faultAt, type Injection } from '../injection.js';
-import { pick, randomDuration } from '../sampling.js';
 import { generatePrograms, generateProgramFault } from '../programs.js';
+import { pick, randomDuration } from '../sampling.js';
 import type { GeneratedCluster } from '../topology.js';
 import {
   FIRST_INJECTION_MS,

@@ -1,4 +1,5 @@
 /** Defines the strategy that injects faults while a pair switches from `quorum: none` to a quorum (rules F10 to F13). */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
 import { COORDINATOR_PLACEHOLDER } from '../fault-kinds.js';

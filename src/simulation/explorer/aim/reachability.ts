@@ -2,6 +2,7 @@
  * Defines a strategy for the faults that only a probe or a weighted check can find. A client uses the virtual IP
  * throughout, and most faults outlast the 10 s of rule L12.
  */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
 import { PACKAGE_OWNER_PLACEHOLDER } from '../fault-kinds.js';

@@ -3,6 +3,7 @@
  * random step of the relay, and then disturbs the source node, the destination node or the coordinator. Some drains
  * are caused by a health check, and some are reversed or ended by an operator before the disturbance.
  */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
 import type { OperatorRequest } from '../../../core/request.js';

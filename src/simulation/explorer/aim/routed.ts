@@ -2,6 +2,7 @@
  * Defines the fault injection strategies for clusters behind a router: routed networks, and addresses that a provider
  * moves. Each node has its own subnet and switch, and the arbiter is in another subnet.
  */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
 import { applicableFaultKinds, pickNode, PACKAGE_OWNER_PLACEHOLDER, type FaultKind } from '../fault-kinds.js';

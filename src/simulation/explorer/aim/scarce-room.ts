@@ -1,4 +1,5 @@
 /** Defines a strategy for packages that compete for room. Each has room on its first node, but perhaps not on the others (L16). */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
 import { faultAt } from '../injection.js';

@@ -2,6 +2,7 @@
  * Defines a strategy for the faults that only the count of a port's clients can judge: outages that leave the pings and
  * the health checks working (rule L12), and changes that disturb the probes, but not the service (rules S10 and S24).
  */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
 import { PACKAGE_OWNER_PLACEHOLDER } from '../fault-kinds.js';

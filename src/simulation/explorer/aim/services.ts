@@ -1,7 +1,8 @@
 /** Defines a strategy in which the service behind an address fails while all networks are healthy. */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
-import { chance, pick, shuffled } from '../sampling.js';
 import { faultAt } from '../injection.js';
+import { chance, pick, shuffled } from '../sampling.js';
 import {
   FIRST_INJECTION_MS,
   buildClusterFromSpec,

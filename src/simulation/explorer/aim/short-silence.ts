@@ -1,4 +1,5 @@
 /** Defines a strategy against the rule that no node is fenced before it has been silent for `nodeTimeout` (S27). */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
 import { faultAt, type Injection } from '../injection.js';

@@ -1,4 +1,5 @@
 /** Defines a strategy against the rules that let a node rely on a slow or pausing arbiter (A9 to A11). */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
 import { faultAt } from '../injection.js';

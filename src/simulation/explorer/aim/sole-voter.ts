@@ -1,6 +1,8 @@
 /** Defines strategies against a node that serves without a lease because it is the only voter (rules O1 to O7). */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
+import { drawTargetLoss } from '../cluster-file.js';
 import { faultAt, type Injection } from '../injection.js';
 import { chance, pick } from '../sampling.js';
 import {
@@ -12,7 +14,6 @@ import {
   type FaultInjectionStrategy,
   type GeneratedClusterAndSchedule,
 } from './fixture.js';
-import { drawTargetLoss } from '../cluster-file.js';
 import { movePackageAt } from './partitions.js';
 
 /** The time by which alpha serves without a lease, if beta has been away since the first injection. */

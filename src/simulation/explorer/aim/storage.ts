@@ -2,12 +2,13 @@
  * Defines strategies for a database on a shared disk, often next to a web server, with each kind of fencing and with
  * none.
  */
+
 import type { Random } from '../../../../drivers/simulator/random.js';
 import type { Ms } from '../../../core/base/time.js';
 import { faultAt, type Injection } from '../injection.js';
-import { chance, pick, randomDuration, pickWeighted } from '../sampling.js';
 import { generateChecks } from '../packages.js';
 import { generatePrograms, generateProgramFault } from '../programs.js';
+import { chance, pick, randomDuration, pickWeighted } from '../sampling.js';
 import type { GeneratedCluster } from '../topology.js';
 import {
   buildClusterFromSpec,

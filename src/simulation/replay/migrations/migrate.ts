@@ -2,13 +2,14 @@
  * Migrates the state snapshot of a recording that begins mid-run and was written by an earlier version. Fields that
  * were added since get their initial values, and fields whose form has changed are converted.
  */
-import { NO_FACTS } from '../../../core/reachability/facts.js';
-import { emptySummary, newPort } from '../../../core/reachability/port-state.js';
-import { noTrial } from '../../../core/reachability/state.js';
+
+import { isRecord } from '../../../core/base/guards.js';
 import { newSession } from '../../../core/health/sessions/session.js';
 import { initialMembershipPeer } from '../../../core/membership/peers/heartbeat-header.js';
 import { Node, type NodeOptions, type NodeState } from '../../../core/node.js';
-import { isRecord } from '../../../core/base/guards.js';
+import { NO_FACTS } from '../../../core/reachability/facts.js';
+import { emptySummary, newPort } from '../../../core/reachability/port-state.js';
+import { noTrial } from '../../../core/reachability/state.js';
 import { take } from './fields.js';
 import { gatherPending, renameFieldsOf010 } from './up-to-0.1.0.js';
 import { renameFieldsOf020 } from './up-to-0.2.0.js';

@@ -1,4 +1,5 @@
 /** Migrates what version 0.1.0 recorded. */
+
 import type { NodeState } from '../../../core/node.js';
 import type { SysctlChange } from '../../../core/takeover/host/settings.js';
 import type { KernelChangeRequester, DaemonShutdownCleanup } from '../../../core/takeover/state.js';

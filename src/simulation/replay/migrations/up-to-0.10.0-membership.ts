@@ -1,4 +1,5 @@
 /** Converts the membership state of versions up to 0.10.0, which kept the fields of all mechanisms in one record. */
+
 import type { MembershipState } from '../../../core/membership/state.js';
 import type { NodeState } from '../../../core/node.js';
 import { move, type Fields } from './fields.js';

@@ -1,4 +1,5 @@
 /** Renames the fields outside the membership stage that versions up to 0.10.0 recorded under other names. */
+
 import type { NodeState } from '../../../core/node.js';
 import { move } from './fields.js';
 

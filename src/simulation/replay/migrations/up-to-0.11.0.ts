@@ -1,4 +1,5 @@
 /** Migrates what the versions up to 0.11.0 recorded. */
+
 import type { NodeState } from '../../../core/node.js';
 import { move, take } from './fields.js';
 

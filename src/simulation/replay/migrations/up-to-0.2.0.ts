@@ -1,4 +1,5 @@
 /** Migrates what the versions up to 0.2.0 recorded. */
+
 import type { NodeState } from '../../../core/node.js';
 import { move } from './fields.js';
 

@@ -1,4 +1,5 @@
 /** Converts takeover's networks of versions up to 0.6.0. */
+
 import type { NodeState } from '../../../core/node.js';
 import { initialNetState, type NetState, type PendingNetChange } from '../../../core/takeover/switch/state.js';
 import { copy, type Fields } from './fields.js';

@@ -1,7 +1,8 @@
 /** Converts the ping targets of versions up to 0.6.0. */
-import type { NodeState } from '../../../core/node.js';
+
 import { newPingTargetTracker } from '../../../core/health/targets/target-path.js';
 import type { PingTargetTracker } from '../../../core/health/targets/target-state.js';
+import type { NodeState } from '../../../core/node.js';
 import { copy, type Fields } from './fields.js';
 
 export function convertFlatTargets({ health }: NodeState): void {

@@ -1,7 +1,8 @@
 /** Migrates what the versions up to 0.8.0 recorded. */
+
 import { isIgnoredPeerCause } from '../../../core/health/sessions/ignored-peers.js';
-import type { NodeState } from '../../../core/node.js';
 import { diskTestFailed } from '../../../core/membership/peers/fitness-state.js';
+import type { NodeState } from '../../../core/node.js';
 import { move } from './fields.js';
 
 /** Renames the fields that versions up to 0.8.0 recorded under other names. */

@@ -1,4 +1,5 @@
 /** Compares the audit of a configuration with that of an earlier one, fault by fault. */
+
 import type { Ms } from '../../../core/base/time.js';
 import { withoutZone } from '../../../core/wire/ip.js';
 import { faultLine, isServiceFault, type AuditCaseResult } from '../audit-case.js';

@@ -1,4 +1,5 @@
 /** Finds the name that each component of a cluster had in an earlier configuration, so that neither a new name nor an exchange of roles is a change. */
+
 import type { ClusterNode, Package } from '../../../config/cluster.js';
 import { ownAddresses } from '../../../config/draft.js';
 import { pingTargetsOf } from '../../../core/configured/routed.js';

@@ -1,4 +1,5 @@
 /** Summarizes the verdict of an audit for the text output and the HTML report. */
+
 import { formatConfigDuration } from '../../../config/values/duration.js';
 import type { AuditComparison } from './comparison.js';
 import type { AuditVerdict } from './verdict.js';

@@ -2,6 +2,7 @@
  * Finds the fault of an earlier audit that corresponds to a fault of the new one, which is called its twin. The twin depends
  * on the package, because a fault of its active node corresponds to the same fault of its former active node.
  */
+
 import { parseFault } from '../../../../drivers/scenario/fault.js';
 import { isServiceFault, type AuditCaseResult } from '../audit-case.js';
 import { holdersIn, type CompleteAudit } from '../audit.js';

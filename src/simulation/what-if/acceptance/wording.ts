@@ -1,4 +1,5 @@
 /** Words the reasons for which an audit fails. */
+
 import type { Ms } from '../../../core/base/time.js';
 import type { DowntimeChange } from './comparison.js';
 

@@ -1,5 +1,5 @@
-import { runPingTests, type PingTestResult, type PingTest } from '../../../../src/cli/echo/ping-tests.js';
 import { pingCommandPinger } from '../../../../src/cli/echo/ping-echo.js';
+import { runPingTests, type PingTestResult, type PingTest } from '../../../../src/cli/echo/ping-tests.js';
 import { RawSocketPinger } from '../../../../src/cli/echo/raw-echo.js';
 
 /** Pings each planned destination. Returns null if the raw-socket package is needed but not installed. */

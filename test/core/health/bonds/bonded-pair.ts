@@ -1,12 +1,13 @@
 /** Runs the pair of a bond scenario in the simulator, with the default timing. */
+
 import type { Scenario } from '../../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import type { Frame } from '../../../../drivers/simulator/wire.js';
-import { POLL_HMAC_LENGTH } from '../../../../src/core/wire/poll.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_MEMBER_POLL, ETHERTYPE_POLL } from '../../../../src/core/wire/ethernet.js';
+import { POLL_HMAC_LENGTH } from '../../../../src/core/wire/poll.js';
 import { loadScenario } from '../../../../src/simulation/load.js';
-import { takeSteps } from '../../../render/diagnosis/outages.js';
 import { buildLab } from '../../../kit/simulator.js';
+import { takeSteps } from '../../../render/diagnosis/outages.js';
 
 export type Step = string | ((lab: SimulatorLab) => void);
 

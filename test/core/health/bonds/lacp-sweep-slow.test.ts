@@ -5,9 +5,10 @@
  * In CI, test/core/health/bonds/lacp-slow.test.ts covers this feature.
  * @module-tag release
  */
+
 import { expect, test } from 'vitest';
-import type { Scenario } from '../../../../drivers/scenario/scenario.js';
 import { packageAddresses } from '../../../../drivers/scenario/floating.js';
+import type { Scenario } from '../../../../drivers/scenario/scenario.js';
 import { lengthOf } from '../../../../src/simulation/downtime/periods.js';
 import { VM_TIMING } from '../../../matrix/sites.js';
 import { repetitions } from '../../../repetitions.js';

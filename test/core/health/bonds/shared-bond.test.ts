@@ -1,4 +1,5 @@
 /** Tests what the simulator's bonds lack: two VLANs, an ARP monitor, a refusing kernel, and a port outside its aggregate. */
+
 import { expect, test } from 'vitest';
 import type { Action } from '../../../../src/core/action.js';
 import type { LagPort } from '../../../../src/core/input.js';

@@ -1,4 +1,5 @@
 /** Simulates crashes, restarts and shared faults of a checked service. */
+
 import { expect, test } from 'vitest';
 import { failuresOf } from '../checked-pair.js';
 

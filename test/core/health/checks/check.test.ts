@@ -1,7 +1,7 @@
 import { describe, expect, it, test } from 'vitest';
-import type { Action } from '../../../../src/core/action.js';
 import type { Cluster } from '../../../../src/config/cluster.js';
-import { encodeCheckReport } from '../../../../src/core/wire/check-report.js';
+import type { Action } from '../../../../src/core/action.js';
+import type { NodeEnvironment } from '../../../../src/core/environment.js';
 import {
   buildCheckReports,
   checkResultOnNode,
@@ -11,7 +11,7 @@ import {
   handleCheckResult,
 } from '../../../../src/core/health/checks/check.js';
 import { initialState } from '../../../../src/core/health/initial-state.js';
-import type { NodeEnvironment } from '../../../../src/core/environment.js';
+import { encodeCheckReport } from '../../../../src/core/wire/check-report.js';
 import { PACKAGE_DEFAULTS } from '../../../bare-cluster.js';
 import { Fabric } from '../fabric.js';
 

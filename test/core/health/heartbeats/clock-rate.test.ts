@@ -1,7 +1,9 @@
 /** Tests measuring the relative rate of two clocks with messages that are delayed in transit. */
+
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Action } from '../../../../src/core/action.js';
+import type { Ms } from '../../../../src/core/base/time.js';
 import {
   buildClockReportForHeartbeat,
   CLOCK_RATE_DIFFERENCE_MAX,
@@ -9,9 +11,8 @@ import {
   initialClockState,
   handleClockReport,
 } from '../../../../src/core/health/heartbeats/clock-rate.js';
-import type { HealthState, HealthContext } from '../../../../src/core/health/state.js';
 import type { PeerState } from '../../../../src/core/health/heartbeats/peer-state.js';
-import type { Ms } from '../../../../src/core/base/time.js';
+import type { HealthState, HealthContext } from '../../../../src/core/health/state.js';
 import { ENGLISH } from '../../../../src/render/wording/english.js';
 
 interface NetworkConditions {

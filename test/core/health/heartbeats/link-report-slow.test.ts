@@ -1,4 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { TIMING_PROFILES } from '../../../../src/config/timing.js';
+import * as health from '../../../../src/core/health/health.js';
+import { buildLinkReports } from '../../../../src/core/health/heartbeats/link-report.js';
+import { verdictLabel as describeVerdict } from '../../../../src/core/health/interfaces/verdict.js';
+import { receptionTimesInReport } from '../../../../src/core/health/poller/connectivity.js';
 import {
   decodeConnectivityReport,
   decodePingTargetReport,
@@ -7,11 +12,6 @@ import {
   AGE_NEVER_OR_TOO_OLD,
   CONNECTIVITY_PART_KIND,
 } from '../../../../src/core/wire/link-report.js';
-import { receptionTimesInReport } from '../../../../src/core/health/poller/connectivity.js';
-import { buildLinkReports } from '../../../../src/core/health/heartbeats/link-report.js';
-import * as health from '../../../../src/core/health/health.js';
-import { verdictLabel as describeVerdict } from '../../../../src/core/health/interfaces/verdict.js';
-import { TIMING_PROFILES } from '../../../../src/config/timing.js';
 import { heartbeatTestCluster, HeartbeatNetwork } from '../heartbeat-network.js';
 
 const verdict = (wire: HeartbeatNetwork, node: string, nic: string): string =>

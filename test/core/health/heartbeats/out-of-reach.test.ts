@@ -1,4 +1,5 @@
 /** Tests when a node knows that it cannot send to a peer, which keeps its packages from leaving for that peer. */
+
 import { expect, test } from 'vitest';
 import { isOutOfReach } from '../../../../src/core/health/health.js';
 import { FLAPPING_WINDOW_MS } from '../../../../src/core/health/quality/flapping.js';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { PART_KIND } from '../../../../src/core/wire/part.js';
 import * as health from '../../../../src/core/health/health.js';
+import { PART_KIND } from '../../../../src/core/wire/part.js';
 import { heartbeatTestCluster, HeartbeatNetwork, type HeartbeatNode } from '../heartbeat-network.js';
 
 const TWO_PRIVATE = { hb0: 'private', hb1: 'private', public: 'public' } as const;

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../../../src/core/action.js';
-import { PART_KIND } from '../../../../src/core/wire/part.js';
 import { sendToPeer } from '../../../../src/core/health/health.js';
+import { PART_KIND } from '../../../../src/core/wire/part.js';
 import { HeartbeatNetwork } from '../heartbeat-network.js';
 
 const SETTLED_MS = 3000;

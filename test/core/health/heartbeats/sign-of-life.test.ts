@@ -2,9 +2,10 @@
  * Tests a peer whose poll frames arrive but whose heartbeats do not. `nodeTimeout` is 1 s, and the heartbeat and poll
  * intervals are 200 ms.
  */
+
 import { describe, expect, test } from 'vitest';
-import type { Ms } from '../../../../src/core/base/time.js';
 import type { Action } from '../../../../src/core/action.js';
+import type { Ms } from '../../../../src/core/base/time.js';
 import { isAliveWithoutHeartbeats } from '../../../../src/core/health/health.js';
 import { updateBlockedHeartbeatAlarm } from '../../../../src/core/health/heartbeats/sign-of-life.js';
 import { HeartbeatNetwork, type HeartbeatNode } from '../heartbeat-network.js';

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../../../src/core/action.js';
 import { logPortChanges } from '../../../../src/core/health/interfaces/lag-port.js';
-import type { HealthState } from '../../../../src/core/health/state.js';
 import type { NicState } from '../../../../src/core/health/interfaces/nic-state.js';
+import type { HealthState } from '../../../../src/core/health/state.js';
 import type { LagPort } from '../../../../src/core/input.js';
 
 const port = (nic: string, state: LagPort['state']): LagPort => ({ nic, state });

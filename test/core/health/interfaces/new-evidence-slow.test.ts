@@ -1,9 +1,10 @@
 /** Plays faults and repairs on a pair with a heartbeat cable, and checks that the verdicts follow the evidence. */
+
 import { expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
 import { parseScenario } from '../../../../src/simulation/load.js';
-import { scenarioText, SITES, VIRTUAL_IP } from '../../../matrix/sites.js';
 import { startLab } from '../../../kit/simulator.js';
+import { scenarioText, SITES, VIRTUAL_IP } from '../../../matrix/sites.js';
 
 const ROUTER = 'client-off router';
 

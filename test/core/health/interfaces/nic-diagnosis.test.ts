@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
-import type { ConnectivityMatrix, ReceptionState } from '../../../../src/core/health/poller/matrix.js';
 import {
   diagnoseNic,
   summarizeReachability,
   type NicEvidence,
   type NicFinding,
 } from '../../../../src/core/health/interfaces/nic-diagnosis.js';
+import type { ConnectivityMatrix, ReceptionState } from '../../../../src/core/health/poller/matrix.js';
 
 /**
  * Builds the evidence about NIC x. The pair `x>y` means that x receives frames from y. `known` lists the NICs whose

@@ -1,4 +1,5 @@
 /** Tests a gateway pair, which has no ping target on its LAN and no addresses of its own on its WAN. */
+
 import { describe, expect, test } from 'vitest';
 import { parseFault, type Scenario } from '../../../../drivers/scenario/scenario.js';
 import { arpRequest } from '../../../../src/core/wire/arp.js';

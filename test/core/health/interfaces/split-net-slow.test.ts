@@ -1,4 +1,5 @@
 /** Tests a gateway pair of which one node shares a switch with its hypervisor, behind an uplink that fails. */
+
 import { expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
 import { nodesView } from '../../../../src/companion/console/view/nodes.js';

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
+import { parseCluster } from '../../../../src/config/parse.js';
 import {
   bridgedNetName,
   bridgesSeveralConfiguredNets,
   bridgedNetConfig,
   nicsOnBridgedNet,
 } from '../../../../src/core/health/poller/bridged.js';
-import { parseCluster } from '../../../../src/config/parse.js';
 
 const cluster = parseCluster(
   `cluster: shop

@@ -2,6 +2,7 @@
  * Tests that all nodes agree in distinguishing swapped cables, a cable in the wrong switch, and networks that are
  * joined by mistake.
  */
+
 import { describe, expect, it } from 'vitest';
 import { Fabric, type FabricOptions } from '../fabric.js';
 

@@ -1,11 +1,11 @@
 import { describe, expect, it, test } from 'vitest';
+import { initialState } from '../../../../src/core/health/initial-state.js';
 import {
   alignPollsWithHeartbeat,
   lightPollIntervalMs,
   NETS_POLLED_SIMULTANEOUSLY,
 } from '../../../../src/core/health/poller/poll-schedule.js';
 import type { HealthContextWithoutActions } from '../../../../src/core/health/state.js';
-import { initialState } from '../../../../src/core/health/initial-state.js';
 import { DEFAULT_TIMING, Fabric } from '../fabric.js';
 
 const NOW = 10_000;

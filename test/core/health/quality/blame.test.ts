@@ -1,4 +1,5 @@
 /** Tests the choice of a culprit on matrices in which a second fault disguises the first. */
+
 import { expect, test } from 'vitest';
 import { findBlame } from '../../../../src/core/health/quality/blame.js';
 import type { LossMatrix, MeasuredPath } from '../../../../src/core/health/quality/matrix.js';

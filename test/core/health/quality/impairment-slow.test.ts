@@ -1,4 +1,5 @@
 /** Tests what moves, and what does not, when a NIC answers pings but fails to carry another kind of traffic. */
+
 import { describe, expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
 import { ETHERTYPE_POLL } from '../../../../src/core/wire/ethernet.js';

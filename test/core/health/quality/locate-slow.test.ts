@@ -4,6 +4,7 @@
  * In CI, test/core/health/quality/locate.test.ts covers this feature.
  * @module-tag release
  */
+
 import { describe, expect, test } from 'vitest';
 import * as health from '../../../../src/core/health/health.js';
 import { repetitions } from '../../../repetitions.js';

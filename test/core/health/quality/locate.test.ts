@@ -1,4 +1,5 @@
 /** Tests which places the locator names for a table of paths. A NIC's name ends with its switch, as in `h1/a`. */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { locateFaults } from '../../../../src/core/health/quality/locate.js';

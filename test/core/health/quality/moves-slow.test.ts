@@ -1,4 +1,5 @@
 /** Tests what loss moves, and what it does not, on simulated clusters with default timing. */
+
 import { describe, expect, test } from 'vitest';
 import { parseFault, type Scenario } from '../../../../drivers/scenario/scenario.js';
 import { addAddress } from '../../../../drivers/simulator/kernel/addresses.js';

@@ -1,4 +1,5 @@
 /** Simulated link monitors on a chain of three switches, with the router on the first. */
+
 import { parseFault, type Scenario } from '../../../../drivers/scenario/scenario.js';
 import { MONITOR_TIMING } from '../../../../src/cli/setup/pause-tolerance.js';
 import { scenario } from '../../../bench/network.js';

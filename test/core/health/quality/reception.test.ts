@@ -1,4 +1,5 @@
 /** Tests which samples of a path count as evidence. */
+
 import { expect, test } from 'vitest';
 import {
   closeSampleIfDue,

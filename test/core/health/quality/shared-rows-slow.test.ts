@@ -1,4 +1,5 @@
 /** Tests networks with more than nine interfaces, on which heartbeats share the measurements. */
+
 import { describe, expect, test } from 'vitest';
 import type { SimulatorLab, SimulatorOptions } from '../../../../drivers/simulator/lab.js';
 import { verdictWithoutProblems } from '../../../../src/cli/output/verdict-text.js';

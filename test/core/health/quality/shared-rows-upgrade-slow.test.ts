@@ -4,6 +4,7 @@
  * In CI, test/core/health/quality/shared-rows-slow.test.ts covers this feature.
  * @module-tag release
  */
+
 import { dirname, join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { verdictWithoutProblems } from '../../../../src/cli/output/verdict-text.js';

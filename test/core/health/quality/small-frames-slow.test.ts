@@ -1,4 +1,5 @@
 /** Tests which NICs are flagged, and which are not, when a link passes only small frames. */
+
 import { describe, expect, it } from 'vitest';
 import { Fabric, FAST_TIMING } from '../fabric.js';
 

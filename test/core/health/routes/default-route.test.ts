@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { newPingTargetTracker } from '../../../../src/core/health/targets/target-path.js';
 import type { Action } from '../../../../src/core/action.js';
+import type { Ms } from '../../../../src/core/base/time.js';
 import { initialState } from '../../../../src/core/health/initial-state.js';
 import {
   isDefaultRouteLossReported,
   updateDefaultRouteAlarms,
 } from '../../../../src/core/health/routes/default-route.js';
-import type { Ms } from '../../../../src/core/base/time.js';
+import { newPingTargetTracker } from '../../../../src/core/health/targets/target-path.js';
 import { type Route, PACKAGE_ROUTE_PROTOCOL } from '../../../../src/core/input.js';
 import { makeBenchCluster, recordHostObservation, makeTypicalKernel, makeBenchWorld } from '../../takeover/bench.js';
 

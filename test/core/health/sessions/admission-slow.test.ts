@@ -1,15 +1,18 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { createCipher } from '../../../../drivers/cipher.js';
 import type { Action } from '../../../../src/core/action.js';
+import * as health from '../../../../src/core/health/health.js';
 import {
   channelKeyDerivationInfo,
   encodeHeartbeatBody,
   encryptHeartbeat,
   type Heartbeat,
 } from '../../../../src/core/wire/heartbeat.js';
-import { encodePoll, POLL_MULTICAST_MAC } from '../../../../src/core/wire/poll.js';
 import { PART_KIND } from '../../../../src/core/wire/part.js';
-import * as health from '../../../../src/core/health/health.js';
+import { encodePoll, POLL_MULTICAST_MAC } from '../../../../src/core/wire/poll.js';
+import { KEY_ID } from '../../../no-cipher.js';
+import { repetitions } from '../../../repetitions.js';
+import { SEED as seed } from '../../../seed.js';
 import { FrameMutator } from '../../wire/mutator.js';
 import { fakeAuthTag } from '../fabric.js';
 import {
@@ -19,9 +22,6 @@ import {
   type HeartbeatNode,
   type SentDatagram,
 } from '../heartbeat-network.js';
-import { KEY_ID } from '../../../no-cipher.js';
-import { repetitions } from '../../../repetitions.js';
-import { SEED as seed } from '../../../seed.js';
 
 const cipher = createCipher(TEST_CLUSTER_KEY);
 

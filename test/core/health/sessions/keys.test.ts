@@ -4,6 +4,7 @@ import {
   createInsecureCipher,
   createInsecureAuthenticator,
 } from '../../../../drivers/simulator/daemon/plain-cipher.js';
+import { setRecurringParts } from '../../../../src/core/health/health.js';
 import {
   keyForReply,
   keysStatus,
@@ -11,7 +12,6 @@ import {
   keyForMulticast,
   acceptedKeys,
 } from '../../../../src/core/health/sessions/keys.js';
-import { setRecurringParts } from '../../../../src/core/health/health.js';
 import { KEY_ID } from '../../../no-cipher.js';
 import { HeartbeatNetwork, type HeartbeatNode } from '../heartbeat-network.js';
 

@@ -1,5 +1,8 @@
 import { describe, expect, it } from 'vitest';
-import { DEFAULT_TIMING, Fabric, fakeAuthTag } from '../fabric.js';
+import type { Action } from '../../../../src/core/action.js';
+import * as health from '../../../../src/core/health/health.js';
+import { admitPeerIncarnation } from '../../../../src/core/health/sessions/session.js';
+import type { PollFrame } from '../../../../src/core/wire/poll-content.js';
 import {
   clusterNameHash,
   decodePoll,
@@ -7,11 +10,8 @@ import {
   POLL_MULTICAST_MAC,
   POLL_VERSION,
 } from '../../../../src/core/wire/poll.js';
-import type { PollFrame } from '../../../../src/core/wire/poll-content.js';
-import type { Action } from '../../../../src/core/action.js';
-import * as health from '../../../../src/core/health/health.js';
-import { admitPeerIncarnation } from '../../../../src/core/health/sessions/session.js';
 import { KEY_ID } from '../../../no-cipher.js';
+import { DEFAULT_TIMING, Fabric, fakeAuthTag } from '../fabric.js';
 
 const PAIR = { alpha: { eth0: 'A', eth1: 'B' }, beta: { eth0: 'A', eth1: 'B' } };
 

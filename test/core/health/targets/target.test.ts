@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../../../src/core/action.js';
+import * as health from '../../../../src/core/health/health.js';
 import { decodeArp } from '../../../../src/core/wire/arp.js';
 import { decodeEthernet, readEtherType, ETHERTYPE_ARP } from '../../../../src/core/wire/ethernet.js';
-import * as health from '../../../../src/core/health/health.js';
 import { Fabric, type FabricOptions } from '../fabric.js';
 
 const PAIR = { alpha: { eth0: 'A', eth1: 'B' }, beta: { eth0: 'A', eth1: 'B' } };

@@ -2,6 +2,7 @@
  * Tests rule A6 for an etcd arbiter: a node that has seen newer data rejects an arbiter that was restored from an older
  * backup.
  */
+
 import { describe, expect, it } from 'vitest';
 import { snapshotArbiter, describeArbiterRollback } from '../../../../src/core/membership/arbiter/arbiter-memory.js';
 import type { ArbiterRegisterResponse } from '../../../../src/core/membership/arbiter/arbiter-record.js';

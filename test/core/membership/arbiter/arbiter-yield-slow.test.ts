@@ -2,10 +2,11 @@
  * Tests rule A8: a node that cannot reach clients must not keep the arbiter's vote from a node that can. The heartbeat
  * interval is 200 ms.
  */
+
 import { describe, expect, test } from 'vitest';
 import { wouldArbiterGrantVote } from '../../../../src/core/membership/arbiter/arbiter.js';
-import type { SimNode } from '../sim-node.js';
 import { makeClusterState, MembershipBench, makeVersion, voter } from '../bench.js';
+import type { SimNode } from '../sim-node.js';
 import { MembershipSimulation, type ClusterMode } from '../simulation.js';
 
 function running(

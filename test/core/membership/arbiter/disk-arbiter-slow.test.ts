@@ -3,13 +3,14 @@
  * order of their reads and writes, of crashes, and of how late a write completes. Small scenarios are explored
  * exhaustively, and larger ones randomly.
  */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { checkDiskWriteForConflicts } from '../../../../src/core/membership/arbiter/disk-arbiter.js';
 import type {
   ArbiterDiskBlock,
   ArbiterDiskReadResult,
 } from '../../../../src/core/membership/arbiter/arbiter-record.js';
+import { checkDiskWriteForConflicts } from '../../../../src/core/membership/arbiter/disk-arbiter.js';
 import type { ClusterState } from '../../../../src/core/membership/replication/cluster-state.js';
 import { makeClusterState, MembershipBench, makeVersion } from '../bench.js';
 

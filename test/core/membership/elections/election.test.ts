@@ -2,9 +2,10 @@
  * Tests persistence and elections (rules P1, P2, E1 to E10), with one test per rule. The heartbeat interval is 200 ms,
  * and the promise not to vote after contact with a coordinator lasts 400 ms.
  */
+
 import { describe, expect, test } from 'vitest';
-import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../../src/core/membership/leases/lease-duration.js';
 import type { Cluster } from '../../../../src/config/cluster.js';
+import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../../src/core/membership/leases/lease-duration.js';
 import * as member from '../../../../src/core/membership/membership.js';
 import { makeClusterState, STORAGE_IDS, MembershipBench, makeVersion, voter } from '../bench.js';
 

@@ -1,4 +1,5 @@
 /** Tests cluster formation, forced start and the arbiter (rules P3, A1 to A6), with one test per rule. */
+
 import { describe, expect, test } from 'vitest';
 import type { Action } from '../../../../src/core/action.js';
 import type { ArbiterRecord } from '../../../../src/core/membership/arbiter/arbiter-record.js';

@@ -1,4 +1,5 @@
 /** Tests that two histories of the cluster state never share a term, and what happens if they do (rules P5, E12, E13). */
+
 import { describe, expect, test } from 'vitest';
 import { metricOfEpoch } from '../../../../src/core/configured/routed.js';
 import * as member from '../../../../src/core/membership/membership.js';

@@ -1,4 +1,5 @@
 /** Tests which transfers of the coordinator's role a node accepts (rule H3), and the rules for slow disks (D1, D3). */
+
 import { describe, expect, test } from 'vitest';
 import * as member from '../../../../src/core/membership/membership.js';
 import { makeClusterState, makeVersion, MembershipBench, STORAGE_IDS } from '../bench.js';

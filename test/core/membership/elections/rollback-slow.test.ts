@@ -1,7 +1,8 @@
 /** Tests, on simulated clusters, how a machine rejoins after it was rolled back to a snapshot with memory (rule P4). */
+
 import { describe, expect, test } from 'vitest';
-import { start, VIP, type Kind } from '../simulated-cluster.js';
 import { allowViolation } from '../../../kit/simulator.js';
+import { start, VIP, type Kind } from '../simulated-cluster.js';
 
 const REWOUND_PACKAGE = 'The snapshot returns a halted package to the state `running`, without a logged transition.';
 

@@ -1,4 +1,5 @@
 /** Tests, on simulated clusters, the alarm that an exclusive package may have run twice (rule X9). */
+
 import { describe, expect, test } from 'vitest';
 import { start, VIP } from '../simulated-cluster.js';
 

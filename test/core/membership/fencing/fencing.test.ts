@@ -1,10 +1,11 @@
 /** Tests fencing (rules C6c, C4): when a node is fenced, and which packages that releases. */
+
 import { describe, expect, test } from 'vitest';
-import type { Action } from '../../../../src/core/action.js';
 import type { FenceAgent } from '../../../../src/config/cluster.js';
+import type { Action } from '../../../../src/core/action.js';
 import type { AgentOutcome } from '../../../../src/core/input.js';
-import type { ClusterState } from '../../../../src/core/membership/replication/cluster-state.js';
 import * as member from '../../../../src/core/membership/membership.js';
+import type { ClusterState } from '../../../../src/core/membership/replication/cluster-state.js';
 import { makeClusterState, webPlacedOn, MembershipBench, makeVersion } from '../bench.js';
 import {
   fenceAgent,

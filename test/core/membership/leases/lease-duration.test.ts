@@ -1,4 +1,5 @@
 /** Tests the computation of the lease duration. */
+
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { TIMING_PROFILES } from '../../../../src/config/timing.js';

@@ -1,12 +1,13 @@
 /** Builds the state of the coordinator alpha from a row of a table, without the messages that would lead to it. */
+
 import assert from 'node:assert/strict';
 import type { Cluster, Package } from '../../../../src/config/cluster.js';
+import { abandonRole } from '../../../../src/core/membership/elections/role.js';
 import type { FenceOperation } from '../../../../src/core/membership/fencing/fence-state.js';
 import type { Placement } from '../../../../src/core/membership/replication/cluster-state.js';
 import type { MembershipContext, MembershipPeer } from '../../../../src/core/membership/state.js';
 import { makeVersion, MembershipBench } from '../bench.js';
 import { ADDRESS_RESOURCE, FIRST_AGENT } from '../fencing-fixture.js';
-import { abandonRole } from '../../../../src/core/membership/elections/role.js';
 
 export const SOURCE_EPOCH = makeVersion(1, 0);
 export const EPOCH = makeVersion(1, 1);

@@ -1,5 +1,7 @@
 /** Tests when a package counts as released, and what the coordinator reports while it waits. */
+
 import { expect, test } from 'vitest';
+import { isPackageFreeToMove, nodeLostAt } from '../../../../src/core/membership/moves/release.js';
 import { buildCoordinatorViewOfNode, findFenceWait } from '../../../../src/core/membership/peers/node-view.js';
 import type { CoordinatorState, MembershipPeer } from '../../../../src/core/membership/state.js';
 import { makeVersion } from '../bench.js';
@@ -13,7 +15,6 @@ import {
   type PeerSituation,
   type Situation,
 } from './coordinator-situation.js';
-import { isPackageFreeToMove, nodeLostAt } from '../../../../src/core/membership/moves/release.js';
 
 const RELEASED: PeerSituation = { holds: false };
 const SUSPECT: PeerSituation = { ...GONE, health: 'suspect' };

@@ -1,6 +1,8 @@
 /** Tests which placement results from a request, for each kind of move in progress. */
+
 import { describe, expect, test } from 'vitest';
 import { proposeChange } from '../../../../src/core/membership/moves/proposal.js';
+import type { DesiredPlacement } from '../../../../src/core/membership/moves/transitions.js';
 import type { Placement } from '../../../../src/core/membership/replication/cluster-state.js';
 import { makeVersion } from '../bench.js';
 import {
@@ -15,7 +17,6 @@ import {
   STOPPING,
   type Situation,
 } from './coordinator-situation.js';
-import type { DesiredPlacement } from '../../../../src/core/membership/moves/transitions.js';
 
 type Outcome = Placement | 'refused';
 type Row = [why: string, situation: Situation, wanted: DesiredPlacement, outcome: Outcome];

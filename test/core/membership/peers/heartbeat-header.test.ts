@@ -1,4 +1,5 @@
 /** Tests which heartbeat's header counts as a peer's state. */
+
 import { expect, test } from 'vitest';
 import { MembershipBench } from '../bench.js';
 

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
-import { decodeHealthFlags, encodeHealthFlags, NO_HEALTH_FLAGS } from '../../../../src/core/wire/health-flags.js';
-import { encodeHeartbeatHeader } from '../../../../src/core/wire/heartbeat-header.js';
+import * as member from '../../../../src/core/membership/membership.js';
 import {
   localHealthFlags,
   healthFlagDeadlines,
   recordLeaseLoss,
 } from '../../../../src/core/membership/peers/node-fitness.js';
-import * as member from '../../../../src/core/membership/membership.js';
+import { decodeHealthFlags, encodeHealthFlags, NO_HEALTH_FLAGS } from '../../../../src/core/wire/health-flags.js';
+import { encodeHeartbeatHeader } from '../../../../src/core/wire/heartbeat-header.js';
 import { STORAGE_IDS, MembershipBench, makeVersion } from '../bench.js';
 
 const losesLease = (bench: MembershipBench): boolean => localHealthFlags(bench.env, bench.state).losesLease;

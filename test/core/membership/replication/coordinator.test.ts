@@ -1,12 +1,13 @@
 /** Tests the quorum, coordinator and lease holder rules (Q1 to Q3, C1 to C9, N1 to N8), with one test per rule. */
+
 import { describe, expect, test } from 'vitest';
 import type { Action } from '../../../../src/core/action.js';
-import type { StateVersion } from '../../../../src/core/membership/replication/cluster-state.js';
-import * as member from '../../../../src/core/membership/membership.js';
-import { isQuorum, quorumTime } from '../../../../src/core/membership/voters/quorum.js';
-import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../../src/core/membership/leases/lease-duration.js';
 import { NEVER } from '../../../../src/core/base/time.js';
+import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../../src/core/membership/leases/lease-duration.js';
+import * as member from '../../../../src/core/membership/membership.js';
+import type { StateVersion } from '../../../../src/core/membership/replication/cluster-state.js';
 import { voterKey } from '../../../../src/core/membership/state.js';
+import { isQuorum, quorumTime } from '../../../../src/core/membership/voters/quorum.js';
 import { makeClusterState, STORAGE_IDS, webPlacedOn, MembershipBench, makeVersion, voter } from '../bench.js';
 
 function propose(bench: MembershipBench, change: member.ClusterStateChange): StateVersion | null {

@@ -1,13 +1,14 @@
 /** Tests that the cluster state records why each package is on its node, as far as space allows. */
+
 import { describe, expect, it } from 'vitest';
 import type { Cluster } from '../../../../src/config/cluster.js';
+import { clusterStateBytesMax } from '../../../../src/core/membership/replication/cluster-state-size.js';
 import {
   parseClusterState,
   type ClusterState,
   type Placement,
   type PlacementReason,
 } from '../../../../src/core/membership/replication/cluster-state.js';
-import { clusterStateBytesMax } from '../../../../src/core/membership/replication/cluster-state-size.js';
 import { placementReasons, withPlacementReasons } from '../../../../src/core/membership/replication/reasons.js';
 
 const EPOCH = { term: 1, revision: 2 };

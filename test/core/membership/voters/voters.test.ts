@@ -2,13 +2,14 @@
  * Tests voter changes (rules V1 to V4, A6, E2 and Q1), with one test per rule and scenarios that random testing does
  * not find.
  */
+
 import { describe, expect, test } from 'vitest';
-import { NO_CAPABILITIES } from '../../../../src/core/wire/capabilities.js';
-import { NO_HEALTH_FLAGS } from '../../../../src/core/wire/health-flags.js';
+import * as member from '../../../../src/core/membership/membership.js';
 import type { ClusterState, Voter } from '../../../../src/core/membership/replication/cluster-state.js';
 import { ARBITER_VOTER_NAME } from '../../../../src/core/membership/replication/cluster-state.js';
-import * as member from '../../../../src/core/membership/membership.js';
 import { desiredVoters } from '../../../../src/core/membership/voters/voters.js';
+import { NO_CAPABILITIES } from '../../../../src/core/wire/capabilities.js';
+import { NO_HEALTH_FLAGS } from '../../../../src/core/wire/health-flags.js';
 import { makeClusterState, STORAGE_IDS, MembershipBench, makeVersion, voter } from '../bench.js';
 import type { ClusterMode } from '../simulation.js';
 

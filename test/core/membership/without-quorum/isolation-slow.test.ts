@@ -1,4 +1,5 @@
 /** Tests which node of a pair without a quorum serves its client while ping targets, links or the peer are away. */
+
 import { describe, expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
 import { arpRequest } from '../../../../src/core/wire/arp.js';

@@ -1,4 +1,5 @@
 /** Tests which node serves after a reunion with `quorum: none` and no ping target. */
+
 import { expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
 import { loadScenario } from '../../../../src/simulation/load.js';

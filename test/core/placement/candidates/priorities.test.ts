@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import type { HealthCheck, Package } from '../../../../src/config/cluster.js';
 import { effectivePriority } from '../../../../src/core/health/checks/priority.js';
-import { whyPrioritiesUndoMove } from '../../../../src/core/placement/policies/failback.js';
 import { packagePrioritiesStatus } from '../../../../src/core/placement/candidates/priorities.js';
+import { whyPrioritiesUndoMove } from '../../../../src/core/placement/policies/failback.js';
 import { updatePackageAlarms } from '../../../../src/core/placement/reporting/report.js';
 import type { PlacementStageContext } from '../../../../src/core/placement/state.js';
 import { decodeCheckReport, encodeCheckReport } from '../../../../src/core/wire/check-report.js';

@@ -1,7 +1,8 @@
 /** Tests `whenMoved` listeners in a simulated cluster, where `web` runs on alpha and `cache` depends on it. */
+
 import { expect, test } from 'vitest';
-import type { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
+import type { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import { plainNetwork } from '../../../bench/network.js';
 import { buildLab } from '../../../kit/simulator.js';
 

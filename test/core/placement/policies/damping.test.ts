@@ -1,11 +1,11 @@
 import { describe, expect, test } from 'vitest';
 import type { Package } from '../../../../src/config/cluster.js';
 import type { RecentFailoverSeries } from '../../../../src/core/membership/replication/cluster-state.js';
-import { trackFailoverCounts, withUpdatedFailoverCounts } from '../../../../src/core/placement/policies/damping.js';
 import { decidePlacements } from '../../../../src/core/placement/decision.js';
+import { trackFailoverCounts, withUpdatedFailoverCounts } from '../../../../src/core/placement/policies/damping.js';
 import { updatePackageAlarms } from '../../../../src/core/placement/reporting/report.js';
-import { ENGLISH } from '../../../../src/render/wording/english.js';
 import type { PlacementStageContext, NodeSnapshot } from '../../../../src/core/placement/state.js';
+import { ENGLISH } from '../../../../src/render/wording/english.js';
 import {
   TCP_CHECK,
   decidePlacementFor,

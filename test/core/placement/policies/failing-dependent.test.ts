@@ -1,4 +1,5 @@
 /** Tests when a group leaves a node for the sake of a dependent. The timers run as they do in the daemon. */
+
 import { describe, expect, test } from 'vitest';
 import type { Package } from '../../../../src/config/cluster.js';
 import { decidePlacements } from '../../../../src/core/placement/decision.js';

@@ -1,4 +1,5 @@
 /** A routed package leaves a node that has no route to its clients, but only on proof and only for a better node. */
+
 import { expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
 import { parseScenario } from '../../../../src/simulation/load.js';

@@ -1,4 +1,5 @@
 /** Tests the safeguards of optional moves on the sites of the fault matrix, where a client keeps trying the package's ports. */
+
 import { describe, expect, test } from 'vitest';
 import { VIRTUAL_IP, type Site } from '../../../matrix/sites.js';
 import { flap, startSite } from './site-lab.js';

@@ -1,8 +1,9 @@
 /** Tests each safeguard in "Optional moves" of docs/operating/automatic-actions.md. The slow suite has the longer histories. */
+
 import { describe, expect, test } from 'vitest';
 import { decidePlacements } from '../../../../src/core/placement/decision.js';
-import type { ClusterSnapshot } from '../../../../src/core/placement/state.js';
 import { withUpdatedFailoverCounts } from '../../../../src/core/placement/policies/damping.js';
+import type { ClusterSnapshot } from '../../../../src/core/placement/state.js';
 import { NO_FACTS } from '../../../../src/core/reachability/facts.js';
 import type { PackageReachability, ReachabilityFacts } from '../../../../src/core/reachability/state.js';
 import { formatPlacementChanges, makePackage, makeSnapshot, type SnapshotSetup } from '../snapshots.js';

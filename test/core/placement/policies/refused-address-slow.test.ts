@@ -1,11 +1,12 @@
 /** Tests what follows when IPv6 is disabled on a node of a pair that has an IPv4 and an IPv6 virtual IP. */
+
 import { expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
 import { proposeLeavingWithoutIpv6 } from '../../../../src/core/placement/policies/refused-address.js';
 import { serviceStates } from '../../../../src/render/alarm/service-state.js';
 import { parseScenario } from '../../../../src/simulation/load.js';
-import { scenarioKeysOf, VIRTUAL_IP, VIRTUAL_IPV6 } from '../../../matrix/sites.js';
 import { startLabAtOnce } from '../../../kit/simulator.js';
+import { scenarioKeysOf, VIRTUAL_IP, VIRTUAL_IPV6 } from '../../../matrix/sites.js';
 
 const PROGRAM = {
   exclusive: false,

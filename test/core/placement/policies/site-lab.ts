@@ -1,8 +1,9 @@
 /** Runs a site of the fault matrix, where a client keeps trying the package's ports. */
+
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
 import { parseScenario } from '../../../../src/simulation/load.js';
-import { scenarioKeysOf, VIRTUAL_IP, VM_TIMING, type Site } from '../../../matrix/sites.js';
 import { startLabAtOnce } from '../../../kit/simulator.js';
+import { scenarioKeysOf, VIRTUAL_IP, VM_TIMING, type Site } from '../../../matrix/sites.js';
 
 export const flap = (node: string, times: number): string => `flap ${node}.eth0 1s 1s ${times}`;
 

@@ -1,8 +1,9 @@
 /** Tests when an unreachable package moves, and how a planned move is verified, on simulated clusters with default timing. */
+
 import { describe, expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
-import { packageFindings } from '../../../../src/render/diagnosis/package-findings.js';
 import { serviceStates } from '../../../../src/render/alarm/service-state.js';
+import { packageFindings } from '../../../../src/render/diagnosis/package-findings.js';
 import { plainNetwork } from '../../../bench/network.js';
 import { startLabAtOnce } from '../../../kit/simulator.js';
 

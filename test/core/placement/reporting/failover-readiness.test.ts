@@ -1,4 +1,5 @@
 /** Tests the prediction of what would happen if a package's node died now, which lets monitoring warn in advance. */
+
 import { describe, expect, it } from 'vitest';
 import { predictFailoverReadiness } from '../../../../src/core/placement/reporting/failover-readiness.js';
 import { describeReasonWithAdvice } from '../../../../src/render/wording/reasons.js';

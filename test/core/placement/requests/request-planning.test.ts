@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
-import type { ClusterRequest } from '../../../../src/core/request.js';
-import { unmetRequestConditions } from '../../../../src/core/placement/requests/request-progress.js';
 import { planRequest, withoutStalePackageNodePins } from '../../../../src/core/placement/requests/request-planning.js';
+import { unmetRequestConditions } from '../../../../src/core/placement/requests/request-progress.js';
+import type { ClusterRequest } from '../../../../src/core/request.js';
 import { SAMPLE_EPOCH, EMPTY_ORDERS, makePackage, makeSnapshot, type SnapshotSetup } from '../snapshots.js';
 
 const lost = { health: 'lost' as const };

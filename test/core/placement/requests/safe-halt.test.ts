@@ -1,4 +1,5 @@
 /** Tests which halts the option `safe` refuses. */
+
 import { expect, test } from 'vitest';
 import { planRequest } from '../../../../src/core/placement/requests/request-planning.js';
 import { makePackage, makeSnapshot, type SnapshotSetup } from '../snapshots.js';

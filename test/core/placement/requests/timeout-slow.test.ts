@@ -1,10 +1,11 @@
 /** Tests how long an operator's command waits for a slow node, in a simulated cluster. */
+
 import { expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
 import { reproduceClusterState } from '../../../../src/simulation/what-if/reproduce-state.js';
 import { buildWhatIfScenario } from '../../../../src/simulation/what-if/simulation-run.js';
-import { sampleSituation } from '../../../simulation/what-if/sample.js';
 import { buildLab } from '../../../kit/simulator.js';
+import { sampleSituation } from '../../../simulation/what-if/sample.js';
 
 const SLOW_PAIR = `
 cluster: edge

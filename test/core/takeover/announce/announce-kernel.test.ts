@@ -1,10 +1,11 @@
 /** Tests that a real neighbor table learns from baton's announcements immediately, even if its entry is fresh. */
+
 import { spawnSync } from 'node:child_process';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
+import { isProgramInPath } from '../../../../drivers/program.js';
 import { encodeArp, gratuitousArpReply, gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
 import { encodeEthernet, ETHERTYPE_ARP } from '../../../../src/core/wire/ethernet.js';
 import { unsolicitedAdvertisement } from '../../../../src/core/wire/ndp.js';
-import { isProgramInPath } from '../../../../drivers/program.js';
 import { asRoot } from '../../../drivers/linux/inside.js';
 import { addNamespace, deleteNamespace } from '../../../kit/namespace.js';
 

@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Action } from '../../../../src/core/action.js';
-import { decodeArp } from '../../../../src/core/wire/arp.js';
-import { decodeEthernet, ETHERTYPE_ARP } from '../../../../src/core/wire/ethernet.js';
-import { decodeNdp } from '../../../../src/core/wire/ndp.js';
+import type { NodeEnvironment } from '../../../../src/core/environment.js';
 import type { NicObservation } from '../../../../src/core/input.js';
 import * as announcer from '../../../../src/core/takeover/announce/announce.js';
 import * as state from '../../../../src/core/takeover/announce/state.js';
-import type { NodeEnvironment } from '../../../../src/core/environment.js';
+import { decodeArp } from '../../../../src/core/wire/arp.js';
+import { decodeEthernet, ETHERTYPE_ARP } from '../../../../src/core/wire/ethernet.js';
+import { decodeNdp } from '../../../../src/core/wire/ndp.js';
 
 const V4 = '10.77.0.1';
 const V6 = 'fd77::1';

@@ -1,4 +1,5 @@
 /** An alarm about a delay must name a `nodeTimeout` under which the same delay costs the client nothing. */
+
 import { expect, test } from 'vitest';
 import { start } from '../../membership/simulated-cluster.js';
 

@@ -1,4 +1,5 @@
 /** S23: the work on virtual IPs must not depend on the kind of input that happens to arrive. */
+
 import { expect, it } from 'vitest';
 import { FLOATING_V4, FloatingBench, packageWithAddresses, versionInFirstTerm } from './floating-bench.js';
 

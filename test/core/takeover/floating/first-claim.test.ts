@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import type { LocalPackageState } from '../../../../src/core/environment.js';
 import { advanceFirstClaims, isFirstClaimPending } from '../../../../src/core/takeover/floating/first-claim.js';
-import { contextOf } from '../direct-context.js';
 import { gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
 import { makeTypicalKernel } from '../bench.js';
+import { contextOf } from '../direct-context.js';
 import { FloatingBench, FLOATING_V4, type GateOrder, packageWithAddresses } from './floating-bench.js';
 
 const packages = [packageWithAddresses('web', FLOATING_V4)];

@@ -3,24 +3,24 @@
  * The netlink worker and the gate each process their queue in order, when the test allows it. Like the kernel's gate,
  * the model gate closes by itself when its lease ends.
  */
-import type { Action, RunDirectoryRecord, KernelNetworkChange } from '../../../../src/core/action.js';
+
 import type { Cluster, Package } from '../../../../src/config/cluster.js';
-import type { NicHealthVerdict } from '../../../../src/core/health/interfaces/nic-state.js';
+import type { Action, RunDirectoryRecord, KernelNetworkChange } from '../../../../src/core/action.js';
 import type { Ms } from '../../../../src/core/base/time.js';
+import type { LocalPackageState, NodeEnvironment } from '../../../../src/core/environment.js';
+import type { NicHealthVerdict } from '../../../../src/core/health/interfaces/nic-state.js';
 import type { GateOutcome, Input } from '../../../../src/core/input.js';
 import type { ClusterState, StateVersion } from '../../../../src/core/membership/replication/cluster-state.js';
-import { formatIp } from '../../../../src/core/wire/ip.js';
-import type { HeartbeatPart } from '../../../../src/core/wire/part.js';
 import type { HealthReason, JournalEntry, NicHealth } from '../../../../src/core/status.js';
+import type { PermissionToServePackages } from '../../../../src/core/takeover/context.js';
 import { findFloatingAddress } from '../../../../src/core/takeover/floating/floating-address.js';
 import { nextFloatingAddressWorkAt } from '../../../../src/core/takeover/floating/floating.js';
-import type { PermissionToServePackages } from '../../../../src/core/takeover/context.js';
 import { initializePackageJobs } from '../../../../src/core/takeover/floating/job.js';
 import { initialTakeoverState, type TakeoverState } from '../../../../src/core/takeover/state.js';
 import { nextTakeoverStepAt, runTakeoverStep } from '../../../../src/core/takeover/step.js';
-import type { LocalPackageState, NodeEnvironment } from '../../../../src/core/environment.js';
+import { formatIp } from '../../../../src/core/wire/ip.js';
+import type { HeartbeatPart } from '../../../../src/core/wire/part.js';
 import { PACKAGE_DEFAULTS } from '../../../bare-cluster.js';
-import type { ModelKernel } from '../model-kernel.js';
 import {
   applyUnlessRefused,
   makeBenchCluster,
@@ -28,6 +28,7 @@ import {
   makeTypicalKernel,
   makeBenchWorld,
 } from '../bench.js';
+import type { ModelKernel } from '../model-kernel.js';
 
 export const FLOATING_V4 = '10.77.0.100';
 export const FLOATING_V6 = 'fd77::100';

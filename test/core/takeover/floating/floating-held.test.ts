@@ -2,6 +2,7 @@
  * Tests rule N5 when the kernel and the gate give little information: an address counts as held until it is certainly
  * gone.
  */
+
 import { expect, it } from 'vitest';
 import type { GateOutcome } from '../../../../src/core/input.js';
 import { FloatingBench, packageWithAddresses, FLOATING_V4 } from './floating-bench.js';

@@ -2,10 +2,8 @@
  * Tests how a node learns from the network about its virtual IPs: verification by peers, and conflicts with
  * other nodes or hosts.
  */
+
 import { describe, expect, it } from 'vitest';
-import { arpReply, arpRequest, gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
-import { neighborProbeFrame, unsolicitedAdvertisement } from '../../../../src/core/wire/ndp.js';
-import { PART_KIND } from '../../../../src/core/wire/part.js';
 import {
   decodeProbeRequest,
   decodeProbeResult,
@@ -13,6 +11,9 @@ import {
   encodeProbeResult,
   PROBE_ADDRESSES_MAX,
 } from '../../../../src/core/wire/address-probe.js';
+import { arpReply, arpRequest, gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
+import { neighborProbeFrame, unsolicitedAdvertisement } from '../../../../src/core/wire/ndp.js';
+import { PART_KIND } from '../../../../src/core/wire/part.js';
 import { FloatingBench, packageWithAddresses, FLOATING_V4, FLOATING_V6 } from './floating-bench.js';
 
 const OWN = '02:00:00:00:00:02';

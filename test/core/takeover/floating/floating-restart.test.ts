@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { FloatingBench, LEASE_MS, packageWithAddresses, FLOATING_V4, FLOATING_V6 } from './floating-bench.js';
-import type { ModelKernel } from '../model-kernel.js';
 import { makeTypicalKernel } from '../bench.js';
+import type { ModelKernel } from '../model-kernel.js';
+import { FloatingBench, LEASE_MS, packageWithAddresses, FLOATING_V4, FLOATING_V6 } from './floating-bench.js';
 
 const BOTH = [FLOATING_V4, FLOATING_V6];
 

@@ -5,6 +5,7 @@
  * In CI, test/core/takeover/floating/floating.test.ts covers this feature.
  * @module-tag release
  */
+
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { KernelNetworkChange } from '../../../../src/core/action.js';

@@ -3,11 +3,12 @@
  * before the first gate write, after which the gate no longer blocks them. They are never mistaken for the node's own
  * addresses.
  */
+
 import { describe, expect, it } from 'vitest';
 import type { Address } from '../../../../src/core/input.js';
 import type { SavedNicFailoverState } from '../../../../src/core/takeover/daemon-run/earlier-run.js';
-import { FloatingBench, packageWithAddresses, FLOATING_V4, FLOATING_V6 } from './floating-bench.js';
 import type { ModelKernel } from '../model-kernel.js';
+import { FloatingBench, packageWithAddresses, FLOATING_V4, FLOATING_V6 } from './floating-bench.js';
 
 const TAG = 0xb7;
 const OTHER = '10.77.0.101';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { IFA_F_NOPREFIXROUTE } from '../../../../src/core/takeover/nic-config/identity.js';
 import { isHostRouteOfVirtualIp, metricOfEpoch } from '../../../../src/core/configured/routed.js';
+import { IFA_F_NOPREFIXROUTE } from '../../../../src/core/takeover/nic-config/identity.js';
 import { FLOATING_V4, FLOATING_V6, FloatingBench } from './floating-bench.js';
 
 function serving(revision: number): FloatingBench {

@@ -5,6 +5,7 @@
  * In CI, test/core/takeover/floating/many-addresses-slow.test.ts covers this feature.
  * @module-tag release
  */
+
 import { beforeAll, expect, test, vi } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
 import type * as NodeFile from '../../../../src/core/node.js';
@@ -12,8 +13,8 @@ import { gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
 import { ipFamily } from '../../../../src/core/wire/ip.js';
 import { unsolicitedAdvertisement } from '../../../../src/core/wire/ndp.js';
 import { dualStackAddresses, takeoverNetwork } from '../../../bench/network.js';
-import { steps, type CountedStep } from '../../counted-node.js';
 import { startLabAtOnce } from '../../../kit/simulator.js';
+import { steps, type CountedStep } from '../../counted-node.js';
 
 vi.mock('../../../../src/core/node.js', async (original) => {
   const { countingReads } = await import('../../counted-node.js');

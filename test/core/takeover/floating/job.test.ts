@@ -1,4 +1,5 @@
 /** Tests the transitions of a package on this node. Each row begins with its addresses in place and the gate open. */
+
 import { expect, test } from 'vitest';
 import type { LocalPackageState } from '../../../../src/core/environment.js';
 import {

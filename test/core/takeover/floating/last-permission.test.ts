@@ -2,7 +2,9 @@
  * Tests whether the serving permission has changed since the last check, which decides whether virtual IPs need
  * to be checked again.
  */
+
 import { expect, it } from 'vitest';
+import type { LocalPackageState, NodeEnvironment } from '../../../../src/core/environment.js';
 import type { ClusterState } from '../../../../src/core/membership/replication/cluster-state.js';
 import type { PermissionToServePackages } from '../../../../src/core/takeover/context.js';
 import {
@@ -10,7 +12,6 @@ import {
   snapshotPermissionToServe,
   isPermissionToServeUnexpired,
 } from '../../../../src/core/takeover/floating/last-permission.js';
-import type { LocalPackageState, NodeEnvironment } from '../../../../src/core/environment.js';
 
 const EPOCH = { term: 3, revision: 2 };
 

@@ -3,11 +3,12 @@
  * not with that number times the incoming frames. Timing is unreliable on a busy machine, so the test counts how often
  * a step reads from its state.
  */
+
 import { expect, test, vi } from 'vitest';
 import type * as NodeFile from '../../../../src/core/node.js';
 import { floatingAddresses, takeoverNetwork } from '../../../bench/network.js';
-import { steps } from '../../counted-node.js';
 import { startLabAtOnce } from '../../../kit/simulator.js';
+import { steps } from '../../counted-node.js';
 
 vi.mock('../../../../src/core/node.js', async (original) => {
   const { countingReads } = await import('../../counted-node.js');

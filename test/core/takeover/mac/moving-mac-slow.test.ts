@@ -1,8 +1,9 @@
 /** Tests a virtual MAC address that moves between the interfaces of one node. */
+
 import { expect, test } from 'vitest';
 import { loadScenario } from '../../../../src/simulation/load.js';
-import { takeSteps } from '../../../render/diagnosis/outages.js';
 import { startLab } from '../../../kit/simulator.js';
+import { takeSteps } from '../../../render/diagnosis/outages.js';
 
 async function isServedAfter(steps: string[]) {
   const lab = await startLab(loadScenario('mac-switched'));

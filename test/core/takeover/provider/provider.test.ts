@@ -1,16 +1,17 @@
 /** Tests when the provider commands run, by answering them one at a time in virtual time. */
+
 import { expect, test } from 'vitest';
 import { parseCluster } from '../../../../src/config/parse.js';
 import type { Action } from '../../../../src/core/action.js';
+import type { LocalPackageState, NodeEnvironment } from '../../../../src/core/environment.js';
 import type { HealthState } from '../../../../src/core/health/state.js';
 import type { AgentOutcome, Input } from '../../../../src/core/input.js';
 import { parseProviderAnswer } from '../../../../src/core/io/provider-command.js';
 import { advanceProviderAddresses } from '../../../../src/core/takeover/provider/provider.js';
 import { initialProviderState } from '../../../../src/core/takeover/provider/state.js';
 import { initialTakeoverState } from '../../../../src/core/takeover/state.js';
-import type { LocalPackageState, NodeEnvironment } from '../../../../src/core/environment.js';
-import { twoNodeConfigWith } from '../../../config/two-nodes.js';
 import { ENGLISH } from '../../../../src/render/wording/english.js';
+import { twoNodeConfigWith } from '../../../config/two-nodes.js';
 
 type Run = Action & { kind: 'run-agent' };
 

@@ -1,4 +1,5 @@
 /** Tests the path test of relayed moves in a simulated cluster. The fixture also checks all invariants. */
+
 import { describe, expect, test } from 'vitest';
 import { decodePathTestFrame } from '../../../../src/core/wire/path-test.js';
 import {

@@ -1,4 +1,5 @@
 /** Tests relayed moves and drains on a simulated cluster. The fixture also checks all invariants. */
+
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { SimulatedGateWorker } from '../../../../drivers/simulator/daemon/gate-worker.js';
 import type { ConnectionsCounted } from '../../../../src/core/io/relay.js';

@@ -1,4 +1,5 @@
 /** Tests what the nodes report while batond leaves an interface to the host's network scripts. */
+
 import { expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
 import { serviceStates } from '../../../../src/render/alarm/service-state.js';

@@ -1,4 +1,5 @@
 /** Tests which step one evaluation of a network takes. The network is on its primary eth0, and eth1 is its standby. */
+
 import { expect, test } from 'vitest';
 import { failOverOrRepairNetIfNeeded } from '../../../../src/core/takeover/switch/interface-failover.js';
 import { pendingChange } from '../../../../src/core/takeover/switch/progress.js';

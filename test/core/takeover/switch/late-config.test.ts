@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Address, Route } from '../../../../src/core/input.js';
-import { ModelKernel } from '../model-kernel.js';
 import { SETTINGS_AT_BOOT, TakeoverBench } from '../bench.js';
+import { ModelKernel } from '../model-kernel.js';
 
 const OWN: Address = { family: 4, local: '10.77.0.1', prefixLength: 24, scope: 0, flags: 0, label: 'eth0' };
 const DEFAULT_ROUTE: Route = {

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { status as statusOf } from '../../../../src/core/takeover/status.js';
 import { BATON_ADDRESS_PROTOCOL } from '../../../../src/core/takeover/nic-config/identity.js';
 import { canonicalRouteText } from '../../../../src/core/takeover/nic-config/identity.js';
-import type { ModelKernel } from '../model-kernel.js';
+import { status as statusOf } from '../../../../src/core/takeover/status.js';
 import { makeTypicalKernel, TakeoverBench } from '../bench.js';
+import type { ModelKernel } from '../model-kernel.js';
 
 const ALL = ['10.77.0.1', '10.77.0.5', 'fd77::1'];
 

@@ -1,4 +1,5 @@
 /** Tests `mac: follow`. Testing a MAC takes time, and the standby under test may fail in the meantime. */
+
 import { describe, expect, it } from 'vitest';
 import { arpReply } from '../../../../src/core/wire/arp.js';
 import { makeTypicalKernel, TakeoverBench } from '../bench.js';

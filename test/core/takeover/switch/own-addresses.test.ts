@@ -1,4 +1,5 @@
 /** Tests which of the node's own addresses baton adds, and what it reports about the others. */
+
 import { describe, expect, it } from 'vitest';
 import type { Address } from '../../../../src/core/input.js';
 import { gratuitousArpRequest } from '../../../../src/core/wire/arp.js';

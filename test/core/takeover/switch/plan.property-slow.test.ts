@@ -2,6 +2,7 @@
  * In CI, test/core/takeover/switch/local-switch.test.ts covers this feature.
  * @module-tag release
  */
+
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Route } from '../../../../src/core/input.js';
@@ -10,18 +11,18 @@ import {
   emptyOwnedResources,
   type OwnedResources,
 } from '../../../../src/core/takeover/host/owned-resources.js';
-import { planAddressMove } from '../../../../src/core/takeover/switch/plan.js';
-import { type KernelChangePlan } from '../../../../src/core/takeover/switch/plan-draft.js';
-import {
-  routeHandlingOnFailover,
-  type NicConfig,
-  readNicConfig,
-} from '../../../../src/core/takeover/nic-config/nic-config.js';
 import { canonicalRouteText } from '../../../../src/core/takeover/nic-config/identity.js';
 import { sortedJson } from '../../../../src/core/takeover/nic-config/identity.js';
 import { routeKey } from '../../../../src/core/takeover/nic-config/identity.js';
 import { routeOnNic } from '../../../../src/core/takeover/nic-config/identity.js';
 import { addressKey } from '../../../../src/core/takeover/nic-config/identity.js';
+import {
+  routeHandlingOnFailover,
+  type NicConfig,
+  readNicConfig,
+} from '../../../../src/core/takeover/nic-config/nic-config.js';
+import { type KernelChangePlan } from '../../../../src/core/takeover/switch/plan-draft.js';
+import { planAddressMove } from '../../../../src/core/takeover/switch/plan.js';
 import type { ModelKernel } from '../model-kernel.js';
 import { randomHosts } from '../nic-config.arbitrary.arbitrary.js';
 

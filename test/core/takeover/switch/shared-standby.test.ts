@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import type { ModelKernel } from '../model-kernel.js';
-import { makeTypicalKernel, SETTINGS_AT_BOOT, TakeoverBench } from '../bench.js';
 import { initialTakeoverState } from '../../../../src/core/takeover/state.js';
+import { makeTypicalKernel, SETTINGS_AT_BOOT, TakeoverBench } from '../bench.js';
+import type { ModelKernel } from '../model-kernel.js';
 
 /** Returns a bench with two networks that each have their own primary and share eth1 as the standby. */
 function shared(standby = ['eth1'], kernel?: ModelKernel, lan = '10.88.0.1'): TakeoverBench {

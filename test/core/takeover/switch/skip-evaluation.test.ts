@@ -1,12 +1,13 @@
 /** Tests which inputs cause an evaluation of a network whose addresses are on a standby interface. */
+
 import { expect, test } from 'vitest';
 import type { NodeNet } from '../../../../src/config/cluster.js';
 import type { NicHealthVerdict } from '../../../../src/core/health/interfaces/nic-state.js';
 import type { Input } from '../../../../src/core/input.js';
+import { canSkipNetEvaluation } from '../../../../src/core/takeover/switch/skip-evaluation.js';
 import { initialNetState } from '../../../../src/core/takeover/switch/state.js';
 import { ETHERTYPE_POLL } from '../../../../src/core/wire/ethernet.js';
 import { LINK_PROBE_VERSION } from '../../../../src/core/wire/link-probe.js';
-import { canSkipNetEvaluation } from '../../../../src/core/takeover/switch/skip-evaluation.js';
 
 const POLL_VERSION = 1;
 

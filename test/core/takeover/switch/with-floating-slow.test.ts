@@ -1,4 +1,5 @@
 /** Tests interface failovers that also move virtual IPs, with whole nodes on the simulator and all invariants. */
+
 import { describe, expect, it } from 'vitest';
 import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
 import type { Ms } from '../../../../src/core/base/time.js';

@@ -1,8 +1,9 @@
 /** Tests how the ports of bonds and teams are derived from netlink notifications. */
+
 import { describe, expect, it } from 'vitest';
 import { observeBond } from '../../../../drivers/linux/host-network/bond-observation.js';
-import type { BridgeVlanRange } from '../../../../drivers/linux/netlink/bridge-vlans.js';
 import { LinkTable } from '../../../../drivers/linux/host-network/link-table.js';
+import type { BridgeVlanRange } from '../../../../drivers/linux/netlink/bridge-vlans.js';
 import { decodeLink, type Link } from '../../../../drivers/linux/netlink/link.js';
 import { attribute, attributeString } from '../../../../drivers/linux/netlink/message.js';
 

@@ -1,4 +1,5 @@
 /** Test cases that bond-port-sockets-kernel.test.ts runs inside a network namespace, where eth0 and eth1 are a veth pair. */
+
 import { readFileSync } from 'node:fs';
 import { NicRegistry } from '../../../../drivers/linux/interfaces/nics.js';
 import { BondPortSockets, withVlanTag } from '../../../../drivers/linux/sockets/bond-port-sockets.js';

@@ -1,4 +1,5 @@
 /** Test cases that carrier-kernel.test.ts runs inside a network namespace. */
+
 import { readFileSync } from 'node:fs';
 import { CarrierPoller } from '../../../../drivers/linux/interfaces/carrier.js';
 import { CounterReader } from '../../../../drivers/linux/interfaces/counters.js';

@@ -1,4 +1,5 @@
 /** Runs an open gate, a `ClientWatcher` and echo servers in a separate process, and sends the parent every input. */
+
 import { createSocket } from 'node:dgram';
 import { createServer } from 'node:net';
 import { ClientWatcher } from '../../../../drivers/linux/clients/client-watcher.js';

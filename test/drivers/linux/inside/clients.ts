@@ -1,4 +1,5 @@
 /** Runs the clients that each IPC message lists, until the process ends. */
+
 import { createSocket } from 'node:dgram';
 import { connect, type Socket } from 'node:net';
 import { setImmediate } from 'node:timers/promises';

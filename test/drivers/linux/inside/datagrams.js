@@ -5,6 +5,7 @@
  *   pour ["10.0.0.1", ...]  replies to the first datagram with an endless stream, one per millisecond
  *   ask "10.0.0.1"          sends one per millisecond; on request, reports the send times of the answered ones
  */
+
 import { Buffer } from 'node:buffer';
 import { createSocket } from 'node:dgram';
 import { isIPv4 } from 'node:net';

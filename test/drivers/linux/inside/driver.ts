@@ -1,18 +1,19 @@
 /**
  * Test cases that driver.test.ts runs inside a network namespace. The driver uses the veth pair eth0 ── eth1 and an in-memory netlink worker.
  */
-import type { Action } from '../../../../src/core/action.js';
-import { gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
-import { encodeEthernet } from '../../../../src/core/wire/ethernet.js';
-import type { Input, NicObservation } from '../../../../src/core/input.js';
+
 import type { ArbiterAction, ArbiterInput } from '../../../../drivers/arbiter/arbiter-port.js';
 import { LinuxDriver, type LinuxDriverOptions } from '../../../../drivers/linux/driver.js';
 import type { GateAction, GateInput } from '../../../../drivers/linux/gate/gate-port.js';
-import type { ThreadPort } from '../../../../drivers/linux/runtime/thread-port.js';
 import type {
   NetlinkWorkerAction,
   NetlinkWorkerInput,
 } from '../../../../drivers/linux/host-network/netlink-worker-port.js';
+import type { ThreadPort } from '../../../../drivers/linux/runtime/thread-port.js';
+import type { Action } from '../../../../src/core/action.js';
+import type { Input, NicObservation } from '../../../../src/core/input.js';
+import { gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
+import { encodeEthernet } from '../../../../src/core/wire/ethernet.js';
 import { ip, readIfindex, sleep, until } from './kernel.js';
 
 const numberedFrame = (number: number): Uint8Array =>

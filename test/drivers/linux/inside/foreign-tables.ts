@@ -1,4 +1,5 @@
 /** The cases of netlink-worker-kernel.test.ts in which the netlink worker must skip some entries and report the others. */
+
 import { execFileSync } from 'node:child_process';
 import { LinkTable } from '../../../../drivers/linux/host-network/link-table.js';
 import { NO_BULK_ROUTES } from '../../../../drivers/linux/netlink/bulk-routes.js';

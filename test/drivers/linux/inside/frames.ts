@@ -1,14 +1,15 @@
 /** Test cases that frames-kernel.test.ts runs inside a network namespace. */
+
 import { execFileSync } from 'node:child_process';
+import { NicRegistry } from '../../../../drivers/linux/interfaces/nics.js';
+import { IcmpEcho } from '../../../../drivers/linux/sockets/echo.js';
+import { FrameReceiver } from '../../../../drivers/linux/sockets/frame-receiver.js';
+import { FrameSender } from '../../../../drivers/linux/sockets/frame-sender.js';
+import { passesRequestFilter, type RequestFilter } from '../../../../src/core/takeover/announce/request-filter.js';
 import { arpProbe, arpReply, arpRequest, ARP_LENGTH, gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
 import { encodeEthernet } from '../../../../src/core/wire/ethernet.js';
-import { POLL_MULTICAST_MAC } from '../../../../src/core/wire/poll.js';
 import { neighborSolicitationFrame, unsolicitedAdvertisement } from '../../../../src/core/wire/ndp.js';
-import { passesRequestFilter, type RequestFilter } from '../../../../src/core/takeover/announce/request-filter.js';
-import { IcmpEcho } from '../../../../drivers/linux/sockets/echo.js';
-import { NicRegistry } from '../../../../drivers/linux/interfaces/nics.js';
-import { FrameSender } from '../../../../drivers/linux/sockets/frame-sender.js';
-import { FrameReceiver } from '../../../../drivers/linux/sockets/frame-receiver.js';
+import { POLL_MULTICAST_MAC } from '../../../../src/core/wire/poll.js';
 import { readIfindex, ip, sleep, until } from './kernel.js';
 
 const MAC = '02:00:00:00:00:01';

@@ -1,7 +1,8 @@
 /** A test case that gate-kernel.test.ts runs inside a network namespace. */
+
 import { execFileSync } from 'node:child_process';
-import { GateTableWriter } from '../../../../drivers/linux/gate/gatekeeper.js';
 import type { GateConfig } from '../../../../drivers/linux/gate/gate-port.js';
+import { GateTableWriter } from '../../../../drivers/linux/gate/gatekeeper.js';
 import { NftablesSession } from '../../../../drivers/linux/netlink/nftables-session.js';
 
 /** Flushes the ruleset before each request of a check in turn, and returns the result of each of these checks. */

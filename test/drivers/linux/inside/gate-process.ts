@@ -2,15 +2,16 @@
  * Runs the gate writer in a separate process that the parent controls by IPC messages. The process can suspend itself
  * between the arm, check and act steps.
  */
-import type { GatekeeperOptions } from '../../../../drivers/linux/gate/gatekeeper.js';
+
+import type { GateAction, GateConfig, GateInput, GateConfigUpdate } from '../../../../drivers/linux/gate/gate-port.js';
 import { Gate } from '../../../../drivers/linux/gate/gate.js';
+import type { GatekeeperOptions } from '../../../../drivers/linux/gate/gatekeeper.js';
 import { inspectGateTables, readGateLease, readGateLists } from '../../../../drivers/linux/gate/inspection.js';
 import { CACHED_FLOWS_MAX } from '../../../../drivers/linux/gate/relay-rules.js';
 import { NftablesChangeWatcher } from '../../../../drivers/linux/gate/watch.js';
 import { NftablesSession } from '../../../../drivers/linux/netlink/nftables-session.js';
-import { monotonicMs } from '../../../../drivers/linux/runtime/wake-timer.js';
-import type { GateAction, GateConfig, GateInput, GateConfigUpdate } from '../../../../drivers/linux/gate/gate-port.js';
 import type { MessageFromThread, MessageToThread } from '../../../../drivers/linux/runtime/thread-port.js';
+import { monotonicMs } from '../../../../drivers/linux/runtime/wake-timer.js';
 import type { DrainAction, GateRelay } from '../../../../src/core/io/relay.js';
 
 type Place = Parameters<NonNullable<GatekeeperOptions['between']>>[0];

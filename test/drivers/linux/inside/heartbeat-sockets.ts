@@ -1,9 +1,10 @@
 /** Test cases that heartbeat-sockets-kernel.test.ts runs inside two network namespaces, which are connected by hb0, hb1 and pub0. */
+
 import { createSocket } from 'node:dgram';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { HeartbeatSockets, type DatagramReceived } from '../../../../drivers/linux/sockets/heartbeat-sockets.js';
 import { NicRegistry } from '../../../../drivers/linux/interfaces/nics.js';
+import { HeartbeatSockets, type DatagramReceived } from '../../../../drivers/linux/sockets/heartbeat-sockets.js';
 import { ip, sleep, until } from './kernel.js';
 
 const PORT = 7789;

@@ -1,4 +1,5 @@
 /** Functions that test code inside a network namespace uses to change and inspect the kernel. */
+
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { poll } from '../../../kit/wait.js';

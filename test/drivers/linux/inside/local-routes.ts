@@ -1,4 +1,5 @@
 /** Test cases that netlink-worker-kernel.test.ts runs inside a network namespace, about when a new IPv6 address becomes usable. */
+
 import { readFileSync } from 'node:fs';
 import { NetlinkWorker } from '../../../../drivers/linux/host-network/netlink-worker.js';
 import { enableRealTimeScheduling } from '../../../../drivers/linux/runtime/priority.js';

@@ -1,8 +1,7 @@
 /** Runs a netlink worker thread for tests inside a network namespace, and records its messages with their arrival times. */
+
 import { execFileSync } from 'node:child_process';
 import { MessageChannel, Worker, type MessagePort } from 'node:worker_threads';
-import type { KernelNetworkChange } from '../../../../src/core/action.js';
-import type { Address, NicObservation, Route } from '../../../../src/core/input.js';
 import {
   NetlinkWorkerConnection,
   type FromNetlinkWorker,
@@ -10,6 +9,8 @@ import {
   type ToNetlinkWorker,
 } from '../../../../drivers/linux/host-network/netlink-worker-port.js';
 import { PriorityLoan } from '../../../../drivers/linux/runtime/priority-loan.js';
+import type { KernelNetworkChange } from '../../../../src/core/action.js';
+import type { Address, NicObservation, Route } from '../../../../src/core/input.js';
 import { OBSERVED_SYSCTLS } from '../../../../src/core/takeover/host/settings.js';
 import { createTempDirectory, removeDirectory } from '../../../kit/directory.js';
 

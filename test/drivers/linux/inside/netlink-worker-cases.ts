@@ -1,14 +1,15 @@
 /** Test cases that netlink-worker-kernel.test.ts runs inside a network namespace. Each sets up what it needs and returns what happened. */
+
 import { execFileSync, spawn } from 'node:child_process';
 import { readFileSync, readdirSync, statSync, writeFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { MessageChannel } from 'node:worker_threads';
-import type { KernelNetworkChange } from '../../../../src/core/action.js';
-import { NetlinkWorker } from '../../../../drivers/linux/host-network/netlink-worker.js';
-import type { FromNetlinkWorker } from '../../../../drivers/linux/host-network/netlink-worker-port.js';
 import { MulticastMemberships } from '../../../../drivers/linux/host-network/multicast.js';
+import type { FromNetlinkWorker } from '../../../../drivers/linux/host-network/netlink-worker-port.js';
+import { NetlinkWorker } from '../../../../drivers/linux/host-network/netlink-worker.js';
 import { readRunDirectoryFiles } from '../../../../drivers/linux/storage/run-directory.js';
+import type { KernelNetworkChange } from '../../../../src/core/action.js';
 import { createTempDirectory, removeDirectory } from '../../../kit/directory.js';
 import { poll, waitUntil } from '../../../kit/wait.js';
 import { isKernelBefore } from '../inside.js';

@@ -1,4 +1,5 @@
 /** Test cases that nics-kernel.test.ts runs inside a network namespace. */
+
 import { NicRegistry } from '../../../../drivers/linux/interfaces/nics.js';
 import { readIfindex, ip } from './kernel.js';
 

@@ -1,4 +1,5 @@
 /** Test cases that netlink-worker-kernel.test.ts runs inside a network namespace, about the worker's real-time priority. */
+
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { NetlinkWorkerConnection } from '../../../../drivers/linux/host-network/netlink-worker-port.js';

@@ -2,6 +2,7 @@
  * `relay-traffic.js` is a server or client for the tests of relayed moves. Each IPC message names one of the `requests`
  * with its arguments, and is answered with the result. A server answers UDP and TCP with its own name.
  */
+
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect, createServer, isIPv4 } from 'node:net';

@@ -1,4 +1,5 @@
 /** Records the frames on `lo`, and sends frames there or elsewhere, as the parent asks by IPC messages. */
+
 import { readFileSync } from 'node:fs';
 import { etherTypeOf, LOOPBACK_IFINDEX } from '../../../../drivers/linux/gate/packet-rules.js';
 import { AF, openSocket, PACKET_TYPE, packetAddress, SO, SOCK, SOL } from '../../../../drivers/linux/native/socket.js';

@@ -1,4 +1,5 @@
 /** The cases of `sock-diag-kernel.test.ts`, which run inside a network namespace. */
+
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';

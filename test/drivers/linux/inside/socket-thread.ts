@@ -1,9 +1,10 @@
 /** A worker thread that opens one of each native resource. It then exits by itself, exits on request, or is terminated. */
+
 import { parentPort, workerData } from 'node:worker_threads';
 import { startNetlinkRequestThread } from '../../../../drivers/linux/native/request-thread.js';
-import { ReceiveBatch } from '../../../../drivers/linux/sockets/receive-batch.js';
 import { AF, netlinkAddress, openSocket, packetAddress, SOCK } from '../../../../drivers/linux/native/socket.js';
 import { openTimer } from '../../../../drivers/linux/native/timer.js';
+import { ReceiveBatch } from '../../../../drivers/linux/sockets/receive-batch.js';
 
 const listener = openSocket(AF.netlink, SOCK.raw, 0);
 listener.bind(netlinkAddress(0, 1));

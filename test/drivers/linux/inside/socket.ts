@@ -1,9 +1,7 @@
 /** Test cases that socket-kernel.test.ts runs inside a network namespace. */
+
 import { readFileSync } from 'node:fs';
 import { Worker } from 'node:worker_threads';
-import { poll } from '../../../kit/wait.js';
-import { readIfindex, ip, sleep } from './kernel.js';
-import { ReceiveBatch } from '../../../../drivers/linux/sockets/receive-batch.js';
 import {
   AF,
   netlinkAddress,
@@ -16,6 +14,9 @@ import {
   type NativeSocket,
 } from '../../../../drivers/linux/native/socket.js';
 import { openTimer } from '../../../../drivers/linux/native/timer.js';
+import { ReceiveBatch } from '../../../../drivers/linux/sockets/receive-batch.js';
+import { poll } from '../../../kit/wait.js';
+import { readIfindex, ip, sleep } from './kernel.js';
 
 const ETHERTYPE = 0x88b5;
 

@@ -1,4 +1,5 @@
 /** Code that state-store-kernel.test.ts runs in a separate process, which the test may kill. */
+
 import { StateStore } from '../../../../drivers/linux/storage/state-store.js';
 
 /** Stores two records, one after the other. */

@@ -2,11 +2,12 @@
  * Test cases that netlink/rtnetlink-kernel.test.ts runs inside a network namespace. ip(8) fills the kernel's tables and is the
  * reference for what baton reads and writes.
  */
+
 import { execFileSync } from 'node:child_process';
-import type { KernelNetworkChange } from '../../../../src/core/action.js';
-import type { Address, Neighbour, Route } from '../../../../src/core/input.js';
 import { LinkTable } from '../../../../drivers/linux/host-network/link-table.js';
 import { MulticastMemberships } from '../../../../drivers/linux/host-network/multicast.js';
+import { applyKernelNetworkChange } from '../../../../drivers/linux/host-network/step.js';
+import { dumpAddresses, dumpNeighbours, dumpRoutes } from '../../../../drivers/linux/host-network/tables.js';
 import {
   decodeLink,
   encodeLinkByName,
@@ -17,8 +18,8 @@ import {
 } from '../../../../drivers/linux/netlink/link.js';
 import { NetlinkError } from '../../../../drivers/linux/netlink/message.js';
 import { RtnetlinkSession } from '../../../../drivers/linux/netlink/session.js';
-import { applyKernelNetworkChange } from '../../../../drivers/linux/host-network/step.js';
-import { dumpAddresses, dumpNeighbours, dumpRoutes } from '../../../../drivers/linux/host-network/tables.js';
+import type { KernelNetworkChange } from '../../../../src/core/action.js';
+import type { Address, Neighbour, Route } from '../../../../src/core/input.js';
 
 const PROTOCOL_KERNEL = 2;
 const ip = (...words: string[]): string => execFileSync('ip', words, { encoding: 'utf8', stdio: 'pipe' });

@@ -4,8 +4,8 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from
 import { CarrierPoller } from '../../../../drivers/linux/interfaces/carrier.js';
 import { NicRegistry } from '../../../../drivers/linux/interfaces/nics.js';
 import { createTempDirectory, removeDirectory } from '../../../kit/directory.js';
-import type * as cases from '../inside/carrier.js';
 import { asRoot, Namespace } from '../inside.js';
+import type * as cases from '../inside/carrier.js';
 
 const module = new URL('../inside/carrier.ts', import.meta.url);
 type Cases = typeof cases;

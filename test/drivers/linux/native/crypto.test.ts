@@ -2,6 +2,7 @@
  * Checks that the addon's OpenSSL calls give the same results as `node:crypto`, which other versions of the daemon use
  * to protect messages.
  */
+
 import { createCipheriv, createHash, createHmac, hkdfSync } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';

@@ -1,17 +1,17 @@
+import { openSync, writeFileSync } from 'node:fs';
+import { stat } from 'node:fs/promises';
+import { join } from 'node:path';
+import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createTempDirectory, removeDirectory } from '../../../kit/directory.js';
-import type * as cases from '../inside/socket.js';
 import { startNetlinkRequestThread } from '../../../../drivers/linux/native/request-thread.js';
 import { AF, assembleBpf, ERRNO, openSocket, packetAddress, SOCK } from '../../../../drivers/linux/native/socket.js';
 import { readBatch, readNames } from '../../../../drivers/linux/native/syscalls.js';
 import { openTimer } from '../../../../drivers/linux/native/timer.js';
-import { decodeMessages, encodeMessage, NLM_F_REQUEST } from '../../../../drivers/linux/netlink/message.js';
 import { encodeLinkByName, RTM_GETLINK } from '../../../../drivers/linux/netlink/link.js';
-import { stat } from 'node:fs/promises';
-import { setImmediate as turn, setTimeout as sleep } from 'node:timers/promises';
-import { openSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { decodeMessages, encodeMessage, NLM_F_REQUEST } from '../../../../drivers/linux/netlink/message.js';
+import { createTempDirectory, removeDirectory } from '../../../kit/directory.js';
 import { asRoot, Namespace } from '../inside.js';
+import type * as cases from '../inside/socket.js';
 
 const module = new URL('../inside/socket.ts', import.meta.url);
 type Cases = typeof cases;

@@ -1,7 +1,6 @@
 import fc from 'fast-check';
 import ip6addr from 'ip6addr';
 import { describe, expect, it } from 'vitest';
-import type { Address, Neighbour, NextHop, Route } from '../../../../src/core/input.js';
 import {
   ipTextToBytes,
   ipBytesToText,
@@ -19,6 +18,7 @@ import {
 } from '../../../../drivers/linux/netlink/message.js';
 import { decodeNeighbour, encodeNeighbour } from '../../../../drivers/linux/netlink/neighbour.js';
 import { decodeRoute, encodeRoute } from '../../../../drivers/linux/netlink/route.js';
+import type { Address, Neighbour, NextHop, Route } from '../../../../src/core/input.js';
 
 const nics = ['eth0', 'eth1', 'bond0.7'];
 const names = {

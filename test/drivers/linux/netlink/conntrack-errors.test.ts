@@ -1,4 +1,5 @@
 /** Tests a listing on a host that tracks connections, but whose kernel answers the request with an error. */
+
 import type * as Fs from 'node:fs';
 import { endianness } from 'node:os';
 import { expect, it, vi } from 'vitest';

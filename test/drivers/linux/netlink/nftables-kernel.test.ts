@@ -2,9 +2,12 @@
  * Tests the encoding of nf_tables messages. The expected bytes of expressions and elements were captured with `strace
  * -xx` from nft(8) 1.0.6 for the same rule.
  */
-import fc from 'fast-check';
+
 import { endianness } from 'node:os';
+import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { LeaseRenewalBatches } from '../../../../drivers/linux/gate/renewal.js';
+import { LEASE_ETHERTYPES } from '../../../../drivers/linux/gate/rule-parts.js';
 import {
   ARP_GATE_TABLE,
   chainsOf,
@@ -13,8 +16,6 @@ import {
   GATE_TABLES,
   type GateTable,
 } from '../../../../drivers/linux/gate/rules.js';
-import { LEASE_ETHERTYPES } from '../../../../drivers/linux/gate/rule-parts.js';
-import { LeaseRenewalBatches } from '../../../../drivers/linux/gate/renewal.js';
 import { encodeNftBatch, NftTransactionError } from '../../../../drivers/linux/netlink/batch.js';
 import {
   decodeAttributes,
@@ -22,6 +23,11 @@ import {
   NetlinkError,
   type NetlinkAttribute,
 } from '../../../../drivers/linux/netlink/message.js';
+import {
+  decodeExpressions,
+  encodeExpressions,
+  type NftExpression,
+} from '../../../../drivers/linux/netlink/nftables-expression.js';
 import {
   addElements,
   decodeChain,
@@ -35,11 +41,6 @@ import {
   NFT_TABLE_F_OWNER,
   NFT_TABLE_F_PERSIST,
 } from '../../../../drivers/linux/netlink/nftables.js';
-import {
-  decodeExpressions,
-  encodeExpressions,
-  type NftExpression,
-} from '../../../../drivers/linux/netlink/nftables-expression.js';
 
 const littleEndian = endianness() === 'LE';
 const hexOf = (expression: NftExpression): string => Buffer.concat(encodeExpressions([expression])).toString('hex');

@@ -1,7 +1,8 @@
 /** Tests the netlink codec against the running kernel, with ip(8) as the reference. */
+
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type * as inside from '../inside/tables.js';
 import { asRoot, Namespace } from '../inside.js';
+import type * as inside from '../inside/tables.js';
 
 const module = new URL('../inside/tables.ts', import.meta.url);
 type Inside = typeof inside;

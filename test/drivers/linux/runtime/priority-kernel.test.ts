@@ -1,4 +1,5 @@
 /** Checks the scheduling priorities that the kernel reports for threads after they request a change. */
+
 import { spawnSync } from 'node:child_process';
 import { readdirSync } from 'node:fs';
 import { getPriority } from 'node:os';

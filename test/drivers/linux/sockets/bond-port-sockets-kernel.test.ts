@@ -1,4 +1,5 @@
 /** Tests the sockets for the ports of a bond on a veth pair. `npm run test:vm -- bond-ports` tests them on real bonds. */
+
 import { beforeAll, describe, expect, it } from 'vitest';
 import { asRoot, Namespace } from '../inside.js';
 import type { runAll } from '../inside/bond-ports.js';

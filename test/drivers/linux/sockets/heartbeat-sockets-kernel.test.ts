@@ -4,8 +4,8 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { heartbeatAddresses } from '../../../../drivers/linux/sockets/heartbeat-sockets.js';
 import type { Cluster, ClusterNode } from '../../../../src/config/cluster.js';
 import { createTempDirectory, removeDirectory } from '../../../kit/directory.js';
-import * as cases from '../inside/heartbeat-sockets.js';
 import { asRoot, Namespace } from '../inside.js';
+import * as cases from '../inside/heartbeat-sockets.js';
 
 describe('heartbeat addresses', () => {
   const alpha: ClusterNode = {

@@ -2,6 +2,7 @@
  * Tests which watchdog devices are rejected. /dev/null (1:3) replaces the device, and a temporary directory replaces
  * sysfs and the module configuration.
  */
+
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';

@@ -1,10 +1,11 @@
 /** Tests the simulated etcd, which offers compare-and-swap on one key over the network, as baton uses the real one. */
+
 import { beforeEach, expect, test } from 'vitest';
-import { addAddress } from '../../../../drivers/simulator/kernel/addresses.js';
-import { Arbiter } from '../../../../drivers/simulator/arbiter/arbiter.js';
 import { SimulatedEtcdClient } from '../../../../drivers/simulator/arbiter/arbiter-calls.js';
-import { Bridge } from '../../../../drivers/simulator/network/bridge.js';
+import { Arbiter } from '../../../../drivers/simulator/arbiter/arbiter.js';
 import { Host } from '../../../../drivers/simulator/host/host.js';
+import { addAddress } from '../../../../drivers/simulator/kernel/addresses.js';
+import { Bridge } from '../../../../drivers/simulator/network/bridge.js';
 import { SimulationEnvironment } from '../../../../drivers/simulator/wire.js';
 import type {
   ArbiterAnswer,

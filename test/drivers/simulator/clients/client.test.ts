@@ -2,12 +2,13 @@
  * Tests outages as simulated clients measure them. They are exact to the millisecond, whether or not each probe is
  * simulated individually.
  */
+
 import { beforeEach, describe, expect, test } from 'vitest';
-import { addAddress, deleteAddress, setNicAdminDown } from '../../../../drivers/simulator/kernel/addresses.js';
-import { Bridge } from '../../../../drivers/simulator/network/bridge.js';
 import { Client, CLIENT_NIC } from '../../../../drivers/simulator/clients/client.js';
 import { Host } from '../../../../drivers/simulator/host/host.js';
+import { addAddress, deleteAddress, setNicAdminDown } from '../../../../drivers/simulator/kernel/addresses.js';
 import type { Nic } from '../../../../drivers/simulator/kernel/nic.js';
+import { Bridge } from '../../../../drivers/simulator/network/bridge.js';
 import { SimulationEnvironment } from '../../../../drivers/simulator/wire.js';
 import { gratuitousArpRequest, gratuitousArpReply } from '../../../../src/core/wire/arp.js';
 import { unsolicitedAdvertisement } from '../../../../src/core/wire/ndp.js';

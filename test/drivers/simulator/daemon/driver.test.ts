@@ -1,19 +1,20 @@
 /** Tests that the simulator driver delivers inputs and performs actions as the Linux driver does. */
+
 import { beforeEach, describe, expect, test } from 'vitest';
-import { addAddress } from '../../../../drivers/simulator/kernel/addresses.js';
-import { Bridge } from '../../../../drivers/simulator/network/bridge.js';
 import { SimulatorDriver } from '../../../../drivers/simulator/daemon/driver.js';
 import type { RunDirectory } from '../../../../drivers/simulator/daemon/netlink-worker.js';
 import { SimulatedStateDisk } from '../../../../drivers/simulator/host/disk.js';
 import { Host } from '../../../../drivers/simulator/host/host.js';
+import { addAddress } from '../../../../drivers/simulator/kernel/addresses.js';
 import { NUD } from '../../../../drivers/simulator/kernel/neighbours.js';
 import type { Nic } from '../../../../drivers/simulator/kernel/nic.js';
+import { Bridge } from '../../../../drivers/simulator/network/bridge.js';
 import { SimulationEnvironment } from '../../../../drivers/simulator/wire.js';
-import type { KernelNetworkChange } from '../../../../src/core/action.js';
 import { TIMING_PROFILES } from '../../../../src/config/timing.js';
-import { gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
+import type { KernelNetworkChange } from '../../../../src/core/action.js';
 import type { Ms } from '../../../../src/core/base/time.js';
 import type { Address, Input } from '../../../../src/core/input.js';
+import { gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
 
 const ADDRESS: Address = { family: 4, local: '10.77.0.1', prefixLength: 24, scope: 0, flags: 0 };
 const OFFSET_MS = 5000;

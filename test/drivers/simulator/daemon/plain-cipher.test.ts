@@ -1,4 +1,5 @@
 /** The simulator's cipher does not hide the content, but it detects a wrong key and any modification. */
+
 import { expect, test } from 'vitest';
 import {
   createInsecureCipher,

@@ -1,10 +1,11 @@
 /** Tests each fault of the scenario language on the simulator: its effect, and that it can be healed. */
+
 import { beforeEach, describe, expect, test } from 'vitest';
+import { parseFault } from '../../../../drivers/scenario/scenario.js';
+import type { Host } from '../../../../drivers/simulator/host/host.js';
 import { addAddress } from '../../../../drivers/simulator/kernel/addresses.js';
 import type { SimulatorLab } from '../../../../drivers/simulator/lab.js';
-import type { Host } from '../../../../drivers/simulator/host/host.js';
 import { parseScenario } from '../../../../src/simulation/load.js';
-import { parseFault } from '../../../../drivers/scenario/scenario.js';
 import { buildLab } from '../../../kit/simulator.js';
 
 const SCENARIO = parseScenario(

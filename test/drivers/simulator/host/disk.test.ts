@@ -2,6 +2,7 @@
  * Tests the simulated disk. A record is certain to survive a crash only if it was synced. A write in progress may or
  * may not survive.
  */
+
 import { beforeEach, expect, test } from 'vitest';
 import { SimulatedStateDisk } from '../../../../drivers/simulator/host/disk.js';
 import { SimulationEnvironment } from '../../../../drivers/simulator/wire.js';

@@ -1,4 +1,5 @@
 /** Tests the evidence that the simulator derives from its clients' requests under the faults of a port. */
+
 import { expect, test } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
 import { SimulatedClientCounter } from '../../../../drivers/simulator/kernel/client-counter.js';

@@ -1,11 +1,12 @@
 /** Tests that the simulated gate implements the steps of a relayed move as src/core/io/relay.ts specifies them. */
+
 import { beforeEach, describe, expect, test } from 'vitest';
-import { addAddress } from '../../../../drivers/simulator/kernel/addresses.js';
-import { Bridge } from '../../../../drivers/simulator/network/bridge.js';
 import { ClientLoad } from '../../../../drivers/simulator/clients/client-load.js';
 import { SimulatedGateWorker } from '../../../../drivers/simulator/daemon/gate-worker.js';
 import { Host } from '../../../../drivers/simulator/host/host.js';
+import { addAddress } from '../../../../drivers/simulator/kernel/addresses.js';
 import { NUD } from '../../../../drivers/simulator/kernel/neighbours.js';
+import { Bridge } from '../../../../drivers/simulator/network/bridge.js';
 import { SimulationEnvironment } from '../../../../drivers/simulator/wire.js';
 import type { Ms } from '../../../../src/core/base/time.js';
 import type { GateOutcome } from '../../../../src/core/input.js';

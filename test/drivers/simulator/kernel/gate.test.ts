@@ -1,12 +1,13 @@
 /** Tests that the gate of the simulated kernel and its writer behave like the real ones (rules G1 to G4). */
+
 import { beforeEach, describe, expect, test } from 'vitest';
-import { addAddress, deleteAddress } from '../../../../drivers/simulator/kernel/addresses.js';
-import { Bridge } from '../../../../drivers/simulator/network/bridge.js';
 import { SimulatedGateWorker } from '../../../../drivers/simulator/daemon/gate-worker.js';
 import { Host } from '../../../../drivers/simulator/host/host.js';
+import { addAddress, deleteAddress } from '../../../../drivers/simulator/kernel/addresses.js';
 import type { Nic } from '../../../../drivers/simulator/kernel/nic.js';
-import { SimulationEnvironment } from '../../../../drivers/simulator/wire.js';
+import { Bridge } from '../../../../drivers/simulator/network/bridge.js';
 import { AddressOwnerWatcher } from '../../../../drivers/simulator/watcher.js';
+import { SimulationEnvironment } from '../../../../drivers/simulator/wire.js';
 import type { Ms } from '../../../../src/core/base/time.js';
 import type { GateOutcome } from '../../../../src/core/input.js';
 

@@ -1,4 +1,5 @@
 /** Tests MAC learning, aging and flooding in the simulated bridge, and faults on its cables. */
+
 import { beforeEach, describe, expect, test } from 'vitest';
 import { Bridge, connectBridgesWithTrunk, type Port } from '../../../../drivers/simulator/network/bridge.js';
 import { Cable, type CableEnd } from '../../../../drivers/simulator/network/cable.js';
