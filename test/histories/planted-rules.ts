@@ -8,7 +8,7 @@ export const PLANTED_RULES = {
     {
       file: 'src/core/placement/policies/unreachable.ts',
       find: '    if (needsOptionalMove(snapshot, member, node)) continue;',
-      replace: `const { cause, from = '' } = placementReasons(snapshot.document, candidate.name).at(-1) ?? {};
+      replace: `const { cause, from = '' } = placementReasons(snapshot.clusterState, candidate.name).at(-1) ?? {};
         const wasUseless = cause === 'probe-failed' && hasStoppedMoving(snapshot, member);
         if (wasUseless && snapshot.reachability[member.name].facts.failedOn.includes(from)) {
           const failure = lastingFailure(snapshot, member, node);

@@ -11,7 +11,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/voters/quorum-switch.ts',
-        find: 'hasStoredVersion(election, node, version) && ',
+        find: 'hasStoredVersion(coordinator, node, version) && ',
         replace: '',
       },
     ],
@@ -25,7 +25,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/leases/lease-config.ts',
-        find: 'return (matchesLocalConfig(env, document) && document?.file?.barred) || NONE;',
+        find: 'return (matchesLocalConfig(env, clusterState) && clusterState?.file?.barred) || NONE;',
         replace: 'return NONE;',
       },
     ],
@@ -61,7 +61,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/reconfig/activation.ts',
-        find: 'runsKnownRevision && hasReleasedOldConfigResources(env, takeover, membership.clusterState(membershipState));',
+        find: 'runsKnownRevision && hasReleasedOldConfigResources(env, takeover, membership.storedClusterState(membershipState));',
         replace: 'runsKnownRevision;',
       },
     ],
@@ -75,8 +75,8 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/reconfig/probation.ts',
-        find: '  const areAll =\n    now >= election.oldLeasesEnd && hasLeftPreviousConfig',
-        replace: '  election = { ...election, oldLeasesEnd: 0 };\n  const areAll = hasLeftPreviousConfig',
+        find: '  const areAll =\n    now >= coordinator.oldLeasesEnd && hasLeftPreviousConfig',
+        replace: '  coordinator = { ...coordinator, oldLeasesEnd: 0 };\n  const areAll = hasLeftPreviousConfig',
       },
     ],
     caughtBy: ['S1', 'S8', 'S11'],
@@ -89,7 +89,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/reconfig/proposal.ts',
-        find: 'Math.max(membership.maxLeaseExpiryMs(env, document), change.overMs);',
+        find: 'Math.max(membership.maxLeaseExpiryMs(env, clusterState), change.overMs);',
         replace: 'change.overMs;',
       },
     ],
@@ -103,7 +103,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/reconfig/probation.ts',
-        find: '  if (election.committed.term !== membershipState.record.term || compareVersions(election.committed, applied.since) < 0)\n    return;\n',
+        find: '  if (\n    coordinator.committed.term !== membershipState.record.term ||\n    compareVersions(coordinator.committed, applied.since) < 0\n  ) {\n    return;\n  }\n',
         replace: '',
       },
     ],
@@ -119,7 +119,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
         file: 'src/core/reconfig/activation.ts',
         find: '  if (order > 0) recordCommittedRevision(context, report.revision, report.isOnProbation);',
         replace:
-          '  const own = membership.clusterState(context.membership)?.file;\n  if (order > 0) recordCommittedRevision(context, own?.id === report.revision.id ? own : report.revision, report.isOnProbation);',
+          '  const own = membership.storedClusterState(context.membership)?.file;\n  if (order > 0) recordCommittedRevision(context, own?.id === report.revision.id ? own : report.revision, report.isOnProbation);',
       },
     ],
     caughtBy: ['S16', 'S1'],
@@ -183,7 +183,7 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/leases/lease-config.ts',
-        find: '  if (hasOlderFile(env, document)) return withRevisionSuspended(document, adapted);\n',
+        find: '  if (hasOlderFile(env, clusterState)) return withRevisionSuspended(clusterState, adapted);\n',
         replace: '',
       },
     ],
@@ -277,8 +277,8 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/leases/restart.ts',
-        find: 'latestPossibleLeaseExpiry(election, node) + OBSERVER_WAIT_MS',
-        replace: 'latestPossibleLeaseExpiry(election, node)',
+        find: 'latestPossibleLeaseExpiry(coordinator, node) + OBSERVER_WAIT_MS',
+        replace: 'latestPossibleLeaseExpiry(coordinator, node)',
       },
     ],
     caughtBy: ['S1', 'S8', 'S11'],
@@ -291,8 +291,8 @@ export const CHANGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/leases/restart.ts',
-        find: '  if (restart?.until !== null || document?.restarts?.[env.self.name] !== env.incarnation) return;\n  if (!isCommitted || lease.end <= now) return;',
-        replace: '  if (restart?.until !== null || document === null || lease.end <= now) return;',
+        find: '  if (restart?.until !== null || clusterState?.restarts?.[env.self.name] !== env.incarnation) return;\n  if (!isCommitted || lease.end <= now) return;',
+        replace: '  if (restart?.until !== null || clusterState === null || lease.end <= now) return;',
       },
     ],
     caughtBy: ['S1', 'S8', 'S11'],

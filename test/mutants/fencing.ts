@@ -12,7 +12,7 @@ export const FENCING_MUTANTS: readonly Mutant[] = [
       {
         file: FENCING,
         find: '      return FAR_FUTURE;',
-        replace: '      return nodeLostAt(env, state, election, node);',
+        replace: '      return nodeLostAt(env, state, coordinator, node);',
       },
     ],
     caughtBy: ['S27'],
@@ -22,7 +22,7 @@ export const FENCING_MUTANTS: readonly Mutant[] = [
   {
     name: 'fences-unseen-contact',
     plants: 'a new coordinator fences a node that the other voters or the arbiter have just heard from',
-    edits: [{ file: FENCING, find: 'node), election.oldLeasesEnd);', replace: 'node));' }],
+    edits: [{ file: FENCING, find: 'node), coordinator.oldLeasesEnd);', replace: 'node));' }],
     caughtBy: ['S27'],
     aim: 'short-silence',
     seed: 11,

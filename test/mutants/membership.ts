@@ -51,8 +51,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/voters/voters.ts',
-        find: '{ ...document, voters, lentVoters }',
-        replace: '{ ...document, voters: { next: voters.next }, lentVoters }',
+        find: '{ ...clusterState, voters, lentVoters }',
+        replace: '{ ...clusterState, voters: { next: voters.next }, lentVoters }',
       },
     ],
     caughtBy: ['S1', 'S4', 'S9', 'S11'],
@@ -65,8 +65,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/elections/election.ts',
-        find: 'lastAnsweredAt + maxLeaseExpiryMs(env, document)',
-        replace: 'Math.min(context.now, lastAnsweredAt + maxLeaseExpiryMs(env, document))',
+        find: 'lastAnsweredAt + maxLeaseExpiryMs(env, clusterState)',
+        replace: 'Math.min(context.now, lastAnsweredAt + maxLeaseExpiryMs(env, clusterState))',
       },
     ],
     caughtBy: ['S1', 'S9', 'S11'],
@@ -93,7 +93,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/replication/coordinator.ts',
-        find: 'Math.min(leaseMs(timing), majorityLeaseEnd(env, state, election) - now)',
+        find: 'Math.min(leaseMs(timing), majorityLeaseEnd(env, state, coordinator) - now)',
         replace: 'leaseMs(timing)',
       },
     ],
@@ -136,8 +136,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/replication/coordinator.ts',
-        find: '  recordAck(election, voterKey({ name: node, storageId }), sentAt, version);',
-        replace: '  recordAck(election, voterKey({ name: node, storageId }), now, version);',
+        find: '  ackReceived(election, voterKey({ name: node, storageId }), sentAt, version);',
+        replace: '  ackReceived(election, voterKey({ name: node, storageId }), now, version);',
       },
     ],
     caughtBy: ['S1', 'S2', 'S9', 'S11'],
@@ -226,8 +226,8 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
       },
       {
         file: 'src/core/membership/arbiter/arbiter-pause.ts',
-        find: 'election === null || !mayActAsCoordinator(context)',
-        replace: 'election === null',
+        find: 'coordinator === null || !mayActAsCoordinator(context)',
+        replace: 'coordinator === null',
       },
     ],
     caughtBy: ['S1', 'S2', 'S9', 'S11'],
@@ -254,9 +254,9 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/replication/durable.ts',
-        find: '  state.record = { storageId: generateStorageId(env), term: 0,',
+        find: '{ storageId: generateStorageId(env), term: 0,',
         replace:
-          "  state.record = { storageId: (void generateStorageId, env.self.name.charCodeAt(0).toString(16).padStart(32, '0')), term: 0,",
+          "{ storageId: (void generateStorageId, env.self.name.charCodeAt(0).toString(16).padStart(32, '0')), term: 0,",
       },
     ],
     caughtBy: ['S1', 'S2', 'S4', 'S9', 'S11'],
@@ -269,9 +269,9 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/voters/voters.ts',
-        find: '  if (document?.voters.previous === undefined || clusterStateIfChangeable',
+        find: '  if (clusterState?.voters.previous === undefined || clusterStateIfChangeable',
         replace:
-          '  if (document?.voters.previous === undefined || document.version.revision > 0 || clusterStateIfChangeable',
+          '  if (clusterState?.voters.previous === undefined || clusterState.version.revision > 0 || clusterStateIfChangeable',
       },
     ],
     caughtBy: ['L5'],
@@ -326,7 +326,7 @@ export const MEMBERSHIP_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/moves/handover.ts',
-        find: '    if (node === destination && !isListed(election.released, key)) stopBefore(epoch);\n',
+        find: '    if (node === destination && !isListed(coordinator.released, key)) stopBefore(epoch);\n',
         replace: '    if (node === destination && destination === null) stopBefore(epoch);\n',
       },
     ],

@@ -23,7 +23,7 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/moves/release.ts',
-        find: "if (ordered === 'halt' && hasConfirmedRelease(context, election, node, name))",
+        find: "if (ordered === 'halt' && hasConfirmedRelease(context, coordinator, node, name))",
         replace: "if (ordered === 'halt')",
       },
     ],
@@ -37,8 +37,8 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/moves/release.ts',
-        find: 'return hasStoredCommittedState(election, node) && !isListed(election.answered',
-        replace: 'return false && !isListed(election.answered',
+        find: 'return hasStoredCommittedState(coordinator, node) && !isListed(coordinator.answered',
+        replace: 'return false && !isListed(coordinator.answered',
       },
     ],
     caughtBy: ['L1', 'L3', 'L4', 'L5'],
@@ -160,8 +160,9 @@ export const PACKAGE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/placement/candidates/eligibility.ts',
-        find: 'byOperator || there.isPardoned ? undefined',
-        replace: "byOperator || (there.isPardoned && there.jobs[candidate.name]?.failure !== 'here') ? undefined",
+        find: 'byOperator || there.ignoresEarlierFailures ? undefined',
+        replace:
+          "byOperator || (there.ignoresEarlierFailures && there.jobs[candidate.name]?.failure !== 'here') ? undefined",
       },
     ],
     caughtBy: ['L1'],

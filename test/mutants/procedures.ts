@@ -9,7 +9,7 @@ export const PROCEDURE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/voters/departing-voters.ts',
-        find: '  if (mayBeSiteShutdown(context, document, departing)) return;\n',
+        find: '  if (mayBeSiteShutdown(context, clusterState, departing)) return;\n',
         replace: '',
       },
     ],
@@ -23,7 +23,7 @@ export const PROCEDURE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/voters/voters.ts',
-        find: 'const { lentVoters = [] } = document;',
+        find: 'const { lentVoters = [] } = clusterState;',
         replace: 'const lentVoters = [];',
       },
     ],
@@ -105,7 +105,7 @@ export const PROCEDURE_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/elections/histories.ts',
-        find: 'isInForeignTerm(context, document) ? nextOwnRange(context) : ',
+        find: 'isInForeignTerm(context, clusterState) ? nextOwnRange(context) : ',
         replace: '',
       },
     ],
@@ -121,7 +121,7 @@ export const PROCEDURE_MUTANTS: readonly Mutant[] = [
         file: 'src/core/membership/replication/adoption.ts',
         find: '<= 0) return false;',
         replace:
-          '<= 0 || (document.version.revision || Infinity) < state.record.document?.version.revision) return false;',
+          '<= 0 || (clusterState.version.revision || Infinity) < state.record.document?.version.revision) return false;',
       },
     ],
     caughtBy: ['L15'],

@@ -72,8 +72,8 @@ export const PROGRAM_MUTANTS: readonly Mutant[] = [
     plants: 'a program counts as stopped when its stop command exits, even if its processes are still alive',
     edits: edit(
       'program/stack',
-      '  if (!areProcessesGone(programState, start)) return false;',
-      "  if (start.kind === 'service') return start.isGone;",
+      '  if (!areProcessesGone(programState, run)) return false;',
+      "  if (run.kind === 'service') return run.isGone;",
     ),
     caughtBy: ['L7'],
     aim: 'halt-hangs',

@@ -105,7 +105,7 @@ export const RELAY_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/membership/moves/transitions.ts',
-        find: 'isReleasedByPlacedNode(context, election, name, present)',
+        find: 'isReleasedByPlacedNode(context, coordinator, name, present)',
         replace: 'true',
       },
       {
