@@ -447,6 +447,7 @@ describe('required listings', () => {
         'bin',
         '.ci',
         '.gitattributes',
+        '.git-blame-ignore-revs',
         '.gitignore',
       ],
       ...['.oxlintrc.json', '.oxfmtrc.json', 'vitest.config.ts', '.npmrc', 'debian', 'systemd'],
