@@ -204,3 +204,29 @@ describe('the routes change during the up delay of the active NIC, which then fa
     expect(routes).toEqual(ALL);
   });
 });
+
+describe('a route is replaced while the active NIC has no link, and the standby returns first', () => {
+  const defaultRouteAfterFailover = (damage: (bench: TakeoverBench) => void): string | undefined => {
+    const bench = new TakeoverBench().start();
+    bench.pass(3000);
+    bench.carrier('eth1', false);
+    bench.carrier('eth0', false);
+    const route = bench.kernel.routes.find(({ destination }) => destination === '0.0.0.0/0')!;
+    route.gateway = '10.77.0.253';
+    damage(bench);
+    bench.observe();
+    bench.pass(2000);
+    bench.carrier('eth1', true);
+    bench.pass(100);
+    return bench.kernel.routes.find(({ destination, nic }) => destination === '0.0.0.0/0' && nic === 'eth1')?.gateway;
+  };
+
+  it('it moves in its new form', () => {
+    expect(defaultRouteAfterFailover(() => {})).toBe('10.77.0.253');
+  });
+
+  it('it moves in its recorded form if the NIC has also lost an address, with which the kernel alters routes', () => {
+    const loseAddress = ({ kernel }: TakeoverBench) => kernel.nics['eth0']!.addresses.shift();
+    expect(defaultRouteAfterFailover(loseAddress)).toBe('10.77.0.254');
+  });
+});
