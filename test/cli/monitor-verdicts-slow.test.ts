@@ -113,6 +113,17 @@ test.each([
   expect(recoveries()).toBe(1);
 });
 
+test('a slow host that is taken out for repair does not hide the next slow link', async () => {
+  const lab = await buildLab(monitorLayout({ networks: 1 }));
+  const { delivered } = new SimulatedNotifiers(lab, FOUR_HOSTS);
+  for (const host of FOUR_HOSTS) await lab.startDaemon(host);
+  lab.begin();
+  const repair = ['delay 80ms beta.eth0', 'wait 30', 'power-off beta', 'wait 40'];
+  await takeSteps(lab, ['wait 10', ...repair, 'delay 80ms delta.eth0', 'wait 50']);
+  const warnings = delivered.program.filter(({ event, state }) => event === 'path-slow' && state === 'raised');
+  expect(warnings.map(({ text }) => /beta|delta/.exec(text)?.[0])).toEqual(['beta', 'delta']);
+});
+
 test.each([
   { nicPrefix: 'eth', command: '`baton why eth0`' },
   { nicPrefix: 'lan;', command: "`baton why 'lan;0'`" },

@@ -179,9 +179,15 @@ export class ProblemTracker {
     if (problem.phase === 'ended') this.#problems.delete(problem.key);
   }
 
-  /** The alarm about lossy or slow paths also ends when they die, which is no repair. */
-  #havePathsDied({ faultyPaths }: Problem): boolean {
+  /**
+   * The alarm about lossy or slow paths also ends when they die, which is no repair. A problem of a whole network stays open
+   * only for a dead trunk, because it hides the next fault on that network, and a host can be absent for days.
+   */
+  #havePathsDied({ event, faultyPaths }: Problem): boolean {
     if (faultyPaths === undefined) return false;
+    const faults = this.status.nets.flatMap(({ quality }) => quality?.faults ?? []);
+    const hasDeadTrunk = faults.some(({ kind, state }) => kind === 'trunk' && state === 'dead');
+    if (event !== 'link-degraded' && !hasDeadTrunk) return false;
     const keys = new Set(faultyPaths);
     const paths = measuredPaths(this.status);
     const known = paths.filter((path) => keys.has(pathKey(path)));
