@@ -28,7 +28,7 @@ export interface PermissionToServePackages {
   heldByPeers?: readonly PeerRelease[];
   /** The end of the lease on this node's clock, or null if there is no lease. */
   leaseEnd: Ms | null;
-  document: ClusterState | null;
+  clusterState: ClusterState | null;
   /**
    * Whether maintenance mode is on, in which the packages on this node keep running without a lease (rule K2).
    * `leaseEnd` is then far in the future.

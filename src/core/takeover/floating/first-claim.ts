@@ -117,7 +117,7 @@ export function addFirstClaimInputs({ state, peers, servingPermission }: Takeove
   if (claims === undefined) return;
   facts.push(peers.mayServeUnleased());
   for (const name of claims.waiting ?? []) {
-    const node = servingPermission.document?.placements[name]?.node;
+    const node = servingPermission.clusterState?.placements[name]?.node;
     facts.push(name in claims.served, node != null && peers.reportsHalted(node, name));
   }
 }
@@ -132,7 +132,7 @@ export function advanceFirstClaims(context: TakeoverContext): void {
   const { env, state, servingPermission } = context;
   const claims = state.floating.firstClaims;
   if (claims === undefined) return;
-  const overrides = servingPermission.document?.orders;
+  const overrides = servingPermission.clusterState?.orders;
   claims.isAllServed = true;
   claims.waiting = [];
   for (const name of Object.keys({ ...claims.probes, ...claims.inherited })) {
@@ -147,7 +147,7 @@ export function advanceFirstClaims(context: TakeoverContext): void {
     const doubt = claimDoubt(context, claims, name);
     if (doubt === 'none' && isSettled) continue;
     claims.isAllServed &&= name in claims.served;
-    if (name in claims.inherited || servingPermission.document?.placements[name]?.state === 'run') {
+    if (name in claims.inherited || servingPermission.clusterState?.placements[name]?.state === 'run') {
       claims.waiting.push(name);
     }
     if (canProbeResolve(context, doubt) && shouldProbe(context, claims, name)) {
@@ -200,7 +200,7 @@ function advanceInheritance(context: TakeoverContext, claims: FirstClaimsState, 
 
 /** Every node probes for a package that waits to start, so that the coordinator also knows why it waits. */
 function shouldProbe(context: TakeoverContext, claims: FirstClaimsState, name: string): boolean {
-  const placement = context.servingPermission.document?.placements[name];
+  const placement = context.servingPermission.clusterState?.placements[name];
   if (placement?.state !== 'run' || placement.node === null || context.state.stopping !== null) return false;
   const isAwaited = isPlacedHere(context, name) || context.peers.reportsHalted(placement.node, name);
   return isAwaited && addressesToProbe(context, claims, name).length > 0;

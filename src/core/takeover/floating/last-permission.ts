@@ -15,7 +15,7 @@ export function snapshotPermissionToServe({
   leaseEnd,
   may,
   heldByPeers = [],
-  document: clusterState,
+  clusterState,
   isKept,
   unleased,
 }: PermissionToServePackages): PermissionToServeSnapshot {
@@ -39,7 +39,9 @@ export function isSamePermissionToServe(
   { leaseEnd, may, heldByPeers = [], version, isKept, unleased }: PermissionToServeSnapshot,
   now: PermissionToServePackages,
 ): boolean {
-  if ((leaseEnd === null) !== (now.leaseEnd === null) || !isSame(version, now.document?.version ?? null)) return false;
+  if ((leaseEnd === null) !== (now.leaseEnd === null) || !isSame(version, now.clusterState?.version ?? null)) {
+    return false;
+  }
   if ((isKept ?? false) !== (now.isKept ?? false) || unleased !== now.unleased) return false;
   if (!isDeepEqual(heldByPeers, now.heldByPeers ?? [])) return false;
   let isIdle = true;

@@ -13,7 +13,8 @@ import { isUnleasedExpiry, servesWithoutLease } from './lifetime.js';
 export function markPackagesStoppingAtLeaseEnd(context: TakeoverContext): void {
   const { env, servingPermission } = context;
   const isAwaited =
-    servingPermission.unleased === 'ending' || mayNodeGateBeOpenPastLease(servingPermission.document, env.self.name);
+    servingPermission.unleased === 'ending' ||
+    mayNodeGateBeOpenPastLease(servingPermission.clusterState, env.self.name);
   const isLeased = isAwaited && !servesWithoutLease(context) && isBoundByLease(context);
   for (const name in env.jobs) {
     const job = env.jobs[name]!;
@@ -29,7 +30,7 @@ function isBoundByLease({ env, state, now, servingPermission }: TakeoverContext)
   if (!usesGate(env.cluster)) return true;
   if (gate.known === null || gate.doubtful.length > 0) return false;
   // A sole voter never disarms its watchdog, so it has no need to wait for one that does not work.
-  const awaitsWatchdog = usesWatchdog(env) && mayNodeGateBeOpenPastLease(servingPermission.document, env.self.name);
+  const awaitsWatchdog = usesWatchdog(env) && mayNodeGateBeOpenPastLease(servingPermission.clusterState, env.self.name);
   if (awaitsWatchdog && mayAnyExclusiveProgramBeRunning(state.programs) && !state.watchdog.isArmed) return false;
   const latest = now + env.cluster.timing.nodeTimeoutMs;
   return [gate.known, ...gate.pending].every(({ leaseEnd }) => (leaseEnd ?? now) <= latest);

@@ -71,7 +71,7 @@ export function isMonitoringSuspended(context: TakeoverContext, name: string): b
   const { env, state, servingPermission } = context;
   if (servingPermission.isKept) return true;
   if (
-    servingPermission.document?.orders.locks?.[`package ${name}`] === undefined ||
+    servingPermission.clusterState?.orders.locks?.[`package ${name}`] === undefined ||
     packageEpochIfAllowedToServe(context, name) === null
   ) {
     return false;
@@ -92,7 +92,7 @@ export function isMonitoringSuspended(context: TakeoverContext, name: string): b
 
 /** Returns what the cluster state orders this node to do with the package. */
 export function orderForThisNode({ env, servingPermission }: TakeoverContext, name: string): NodeOrder {
-  return orderForNode(servingPermission.document?.placements[name], env.self.name);
+  return orderForNode(servingPermission.clusterState?.placements[name], env.self.name);
 }
 
 export function isPlacedHere(context: TakeoverContext, name: string): boolean {

@@ -55,7 +55,7 @@ export function startOrEndMacReachabilityTests(context: TakeoverContext, served:
   const { macTests } = state.floating;
   const { own } = macTests;
   const wanted = new Map<string, FloatingAddress>();
-  const barred = addressesBlockedByConfigChange(env, context.servingPermission.document);
+  const barred = addressesBlockedByConfigChange(env, context.servingPermission.clusterState);
   for (const floating of floatingAddresses(env.cluster)) {
     // Skip an address that a configuration change has put on hold (rule F4), because its MAC may still be in use on
     // another node.

@@ -131,14 +131,14 @@ function giveUp(
   const { env, servingPermission, now } = context;
   const name = run.package;
   const job = env.jobs[name];
-  const placement = servingPermission.document?.placements[name];
+  const placement = servingPermission.clusterState?.placements[name];
   if (job === undefined || placement?.node !== env.self.name) return;
   job.epoch = placement.epoch;
   job.failure = failure;
   programState.cause = 'program-failed';
   programState.lastFailure = text;
   job.ban = nextHold(job.ban, now, findPackage(env.cluster, name)!.movesWindowMs);
-  programState.resetsAtFailure = servingPermission.document?.orders.packages[name]?.resets ?? 0;
+  programState.resetsAtFailure = servingPermission.clusterState?.orders.packages[name]?.resets ?? 0;
   recordDecision(context, name, text, 'program-failed', {});
   raiseTakeoverAlarm(context, `program ${name}`, 'program-failed', {
     package: name,
@@ -156,11 +156,11 @@ function endFailure(context: TakeoverContext, name: string, programState: Packag
   const { env, servingPermission, now } = context;
   const job = env.jobs[name];
   if (job?.failure === undefined) return;
-  const placement = servingPermission.document?.placements[name];
+  const placement = servingPermission.clusterState?.placements[name];
   const hasNewPlacement = placement !== undefined && compareVersions(placement.epoch, job.epoch!) !== 0;
   const isBackHere = hasNewPlacement && placement.node === env.self.name;
   const isReset =
-    (servingPermission.document?.orders.packages[name]?.resets ?? 0) !== (programState.resetsAtFailure ?? 0);
+    (servingPermission.clusterState?.orders.packages[name]?.resets ?? 0) !== (programState.resetsAtFailure ?? 0);
   if (job.failure === 'here' ? !isBackHere && !isReset && isHeld(job.ban, now) : !hasNewPlacement) return;
   delete job.failure;
   programState.restarts = {};
@@ -210,7 +210,7 @@ function reviewHalt(context: TakeoverContext, programState: PackageProgramState,
   // Ignore the failed stop command of a program that was killed or died with the process supervisor (keeper), because
   // the command found nothing to stop.
   if (run.isDoomed || run.endedBy === 'loss') return;
-  const placement = context.servingPermission.document?.placements[run.package];
+  const placement = context.servingPermission.clusterState?.placements[run.package];
   if (
     commandResult(halt) === 'everywhere' &&
     placement !== undefined &&

@@ -87,15 +87,17 @@ export function markProgramsOfMovedAwayPackage(
   programState: PackageProgramState,
 ): void {
   const { env, servingPermission } = context;
-  const placement = servingPermission.document?.placements[name];
+  const placement = servingPermission.clusterState?.placements[name];
   if (placement?.node == null || placement.node === env.self.name) return;
-  const isCutOff = servingPermission.document?.fences?.[env.self.name]?.cut === 'storage';
+  const isCutOff = servingPermission.clusterState?.fences?.[env.self.name]?.cut === 'storage';
   const job = env.jobs[name];
   for (const run of programState.runs) {
     if (!run.exclusive) continue;
     const order = compareVersions(run.exclusive.epoch, placement.epoch);
     // The history of a forced start can replace this run's placement with an older one.
-    if (order === 0 || (order > 0 && !isAfterForce(servingPermission.document!.version, run.exclusive.epoch))) continue;
+    if (order === 0 || (order > 0 && !isAfterForce(servingPermission.clusterState!.version, run.exclusive.epoch))) {
+      continue;
+    }
     if (job && !run.isStale && !isCutOff) job.ranBeside = { node: placement.node, epoch: placement.epoch };
     run.isStale = run.isDoomed = true;
     const halt = findRunForProgram(programState, run, 'halt');
@@ -178,7 +180,7 @@ export function reportProgramsNotStopped(
   const run = programStartRunsOldestFirst(programState).find(({ program }) => program === leftover.program);
   if (run) logProgramState(context, run, 'unclean', 'failed', leftover.text);
   const self = env.self.name;
-  const owner = servingPermission.document?.placements[name]?.node ?? self;
+  const owner = servingPermission.clusterState?.placements[name]?.node ?? self;
   const mayUnmount = owner === self || !(run?.isStale ?? programState.looks[leftover.program]?.sight === 'there');
   const { program, text: error, isVisible = false } = leftover;
   const facts = { package: name, program, owner, error, isVisible };

@@ -44,10 +44,7 @@ function isStorageProgram({ kind, commands, ocf, mountPoint }: PackageProgram): 
 }
 
 /** Returns the other node that may be running the package, or null if there is none. */
-function activeNode(
-  { env, servingPermission: { document: clusterState } }: TakeoverContext,
-  name: string,
-): string | null {
+function activeNode({ env, servingPermission: { clusterState } }: TakeoverContext, name: string): string | null {
   const { node = null, isLetGo } = clusterState?.placements[name] ?? {};
   if (node === null || node === env.self.name || isLetGo) return null;
   return clusterState!.fences?.[node]?.cut === undefined ? node : null;
@@ -72,7 +69,7 @@ export function stopStrayProgramInstances(
   if (programState.unseen.length === 0 && programState.strays === undefined) return;
   const programs = programsOfPackage(context.env.cluster, name);
   updateStrays(context, name, programState, programs);
-  const { document: clusterState } = context.servingPermission;
+  const { clusterState } = context.servingPermission;
   if (clusterState === null || operatorReason(clusterState, name) !== null) return;
   if (programState.runs.some(isRunInProgress)) return;
   // Before stopping the program, wait until it is known whether the shared storage is mounted on this node too, because
@@ -147,7 +144,7 @@ function logStray(context: TakeoverContext, name: string, program: PackageProgra
 
 /** Raises the alarm about a running instance of the program that baton did not start. */
 export function raiseStrayProgramAlarm(context: TakeoverContext, name: string, program: PackageProgram): void {
-  const { document: clusterState } = context.servingPermission;
+  const { clusterState } = context.servingPermission;
   raiseTakeoverAlarm(context, `unclean ${name}`, isStorageProgram(program) ? 'stale-storage' : 'unclean', {
     package: name,
     program: program.id,

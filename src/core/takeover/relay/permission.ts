@@ -19,7 +19,7 @@ export function servableEpochDuringRelay(context: TakeoverContext, name: string)
   if (outgoing !== undefined && (granted === null || compareVersions(granted, outgoing.epoch) < 0)) {
     return isBeforeSwitch(outgoing) ? env.jobs[name]!.epoch : null;
   }
-  const placement = servingPermission.document?.placements[name];
+  const placement = servingPermission.clusterState?.placements[name];
   if (granted === null || !hasMoveInProgress(placement) || placement.node !== env.self.name) return granted;
   const incoming = state.relays?.incoming[name];
   if (incoming === undefined || compareVersions(incoming.epoch, granted) !== 0) {

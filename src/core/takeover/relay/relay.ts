@@ -73,7 +73,7 @@ function markAsRefused(context: TakeoverContext, rules: readonly GateRelay[]): v
 /** Advances the relays, and marks the packages whose addresses are on this node without being held by its gate. */
 export function advanceRelays(context: TakeoverContext): void {
   const { env, state, servingPermission } = context;
-  const { document: clusterState } = servingPermission;
+  const { clusterState } = servingPermission;
   const moves = clusterState?.digest === env.cluster.digest ? relayedMoves(clusterState) : [];
   if (moves.length === 0 && state.relays === undefined) return;
   const relays = (state.relays ??= initialRelayState());
@@ -112,7 +112,7 @@ function isReplacedByMoveBack(incoming: IncomingRelay, outgoing: OutgoingRelay |
 
 /** Notices the end of each drain, and forgets the moves whose source node has left the placement. */
 function endIncomingRelays(context: TakeoverContext, relays: RelayState): void {
-  const placements = context.servingPermission.document?.placements ?? {};
+  const placements = context.servingPermission.clusterState?.placements ?? {};
   for (const [name, relay] of Object.entries(relays.incoming)) {
     const placement = placements[name];
     if (reverses(placement, relay) && placement!.node === relay.peer && isReturningSegments(context, name)) continue;

@@ -76,7 +76,7 @@ function recordReport(context: TakeoverContext, node: string, report: RelayRepor
   const { step, epoch, uncovered } = report;
   const [index, connections, remainingMs] = entry;
   const name = env.cluster.packages[index]?.name ?? '';
-  const placement = servingPermission.document?.placements[name];
+  const placement = servingPermission.clusterState?.placements[name];
   if (!isRelayed(placement) || compareVersions(placement.epoch, epoch) !== 0) return false;
   const relays = (state.relays ??= initialRelayState());
   if (isSourceStep(step)) {
@@ -169,7 +169,9 @@ function collectReports(context: TakeoverContext, relays: RelayState): Map<strin
       if (mac !== undefined) report.macs[env.cluster.nets.findIndex((one) => one.name === net)] = mac;
     }
   };
-  for (const [name, move] of servingPermission.document === null ? [] : relayedMoves(servingPermission.document)) {
+  for (const [name, move] of servingPermission.clusterState === null
+    ? []
+    : relayedMoves(servingPermission.clusterState)) {
     const step = move.giver.node === env.self.name && name in env.jobs ? sourceStep(context, name, move) : null;
     if (step === null) continue;
     const relay = relays.outgoing[name];

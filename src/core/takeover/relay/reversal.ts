@@ -19,7 +19,7 @@ export function reverses(placement: Placement | undefined, earlier: OutgoingRela
 
 /** Returns whether the package is on its way back to this node, which is the source node of `relay`. */
 export function isComingBack({ env, servingPermission }: TakeoverContext, name: string, relay: OutgoingRelay): boolean {
-  const placement = servingPermission.document?.placements[name];
+  const placement = servingPermission.clusterState?.placements[name];
   return reverses(placement, relay) && orderForNode(placement, env.self.name) === 'run';
 }
 

@@ -78,7 +78,10 @@ export function advanceOutgoingRelay(context: TakeoverContext, name: string, rel
   const awaitsSwitch = isReversed && isDraining(relay) && !hasSourceSwitched(context.state.relays!.incoming[name]);
   if (granted !== undefined && compareVersions(granted, relay.epoch) > 0 && !awaitsSwitch) {
     // The package has returned. Its addresses and programs are still here, so it resumes without stopping first.
-    if (job.relay === 'outgoing' && (isReversed || !hasMoveInProgress(servingPermission.document?.placements[name]))) {
+    if (
+      job.relay === 'outgoing' &&
+      (isReversed || !hasMoveInProgress(servingPermission.clusterState?.placements[name]))
+    ) {
       setJobState(context, name, 'suspended', 'resumed');
     }
     logEnding(context, name, relay);
@@ -117,7 +120,7 @@ function whyNodeCannotContinue(context: TakeoverContext, { isRefused }: Outgoing
 
 /** Returns why the relay must end early although this node could continue it, or null if it goes on. */
 function whyMoveCannotContinue(context: TakeoverContext, name: string, relay: OutgoingRelay): string | null {
-  const placement = context.servingPermission.document?.placements[name];
+  const placement = context.servingPermission.clusterState?.placements[name];
   const isSameMove = hasMoveInProgress(placement) && compareVersions(placement.epoch, relay.epoch) === 0;
   const isOrdered = isSameMove && isRelayOrdered(placement);
   const isReturning =
@@ -150,7 +153,7 @@ function whyDrainHarmsClients(
   relay: OutgoingRelay,
 ): string | null {
   if (relay.harm !== undefined) return relay.harm;
-  const isMovedByCheck = placementReasons(servingPermission.document!, name).at(-1)?.cause === 'check-failed';
+  const isMovedByCheck = placementReasons(servingPermission.clusterState!, name).at(-1)?.cause === 'check-failed';
   const failure = servingPermission.unplannedFailure?.(name, isMovedByCheck);
   if (failure?.isHung) return `the health check ${env.wording.check(failure.check)} gets no answer`;
   return failure && isBeforeSwitch(relay) ? `the health check ${env.wording.check(failure.check)} fails` : null;
@@ -199,7 +202,7 @@ function takeNextStep(context: TakeoverContext, name: string, relay: OutgoingRel
 
 /** Rules M2 and M8: the source node switches only when the destination node's kernel is ready to accept the packets. */
 function maySwitch(context: TakeoverContext, name: string, relay: OutgoingRelay): boolean {
-  const { node, state } = context.servingPermission.document!.placements[name]!;
+  const { node, state } = context.servingPermission.clusterState!.placements[name]!;
   if (relay.pathTest === 'running' || typeof relay.pathTest === 'object') return false;
   if (relay.peerStep === 'draining') return isReturningSegments(context, name) && state === 'run';
   return relay.peerStep === 'armed' && node === relay.peer && state === 'run';

@@ -20,8 +20,8 @@ it('S23: a relay report that is due is repeated on any input', () => {
   bench.grant({ web: 1 });
   const giver = { node: 'alpha', epoch: versionInFirstTerm(1), relay: 'run' } as const;
   bench.servingPermission.may = {};
-  bench.servingPermission.document = {
-    ...bench.servingPermission.document!,
+  bench.servingPermission.clusterState = {
+    ...bench.servingPermission.clusterState!,
     digest: bench.env.cluster.digest,
     version: versionInFirstTerm(2),
     placements: { web: { node: 'beta', epoch: versionInFirstTerm(2), state: 'run', giver } },

@@ -72,7 +72,7 @@ export class FloatingBench {
   readonly servingPermission: { -readonly [K in keyof PermissionToServePackages]: PermissionToServePackages[K] } = {
     may: {},
     leaseEnd: null,
-    document: null,
+    clusterState: null,
     mayGo: false,
     passesRequiredChecks: () => true,
     isCommitted: () => true,
@@ -163,7 +163,7 @@ export class FloatingBench {
   /** Changes only the cluster state. The listed packages are placed on this node, and the others on `elsewhere`. */
   place(epoch: Record<string, number>, elsewhere: string | null = 'beta', state: 'run' | 'halt' = 'run'): void {
     const names = this.env.cluster.packages.map(({ name }) => name);
-    const newest = (this.servingPermission.document?.version.revision ?? 0) + 1;
+    const newest = (this.servingPermission.clusterState?.version.revision ?? 0) + 1;
     const clusterState: ClusterState = {
       version: { term: 1, revision: newest },
       voters: { next: [] },
@@ -179,7 +179,7 @@ export class FloatingBench {
       orders: { clusterHalted: false, haltedNodes: [], removedNodes: [], packages: {} },
       digest: '00',
     };
-    this.servingPermission.document = clusterState;
+    this.servingPermission.clusterState = clusterState;
   }
 
   /** Extends the lease and changes nothing else. */

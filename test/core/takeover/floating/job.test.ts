@@ -16,7 +16,7 @@ const CHANGES = {
   'stop-order': (bench) => bench.place({ web: 5 }, null, 'halt'),
   moved: (bench) => bench.place({}),
   source: (bench) =>
-    Object.assign(bench.servingPermission.document!.placements['web']!, {
+    Object.assign(bench.servingPermission.clusterState!.placements['web']!, {
       giver: { node: 'alpha', epoch: versionInFirstTerm(5) },
     }),
   shutdown: (bench) => Object.assign(bench.state, { stopping: { phase: 'surrendering' } }),

@@ -20,7 +20,7 @@ function servingPermission(change: Partial<PermissionToServePackages> = {}): Per
   return {
     may: { web: EPOCH },
     leaseEnd: 1000,
-    document: clusterState,
+    clusterState,
     mayGo: false,
     passesRequiredChecks: () => true,
     isCommitted: () => true,
@@ -53,10 +53,10 @@ it.each<[string, Partial<PermissionToServePackages>, Partial<PermissionToServePa
   [
     'changed when the cluster state has a new version',
     idle,
-    { ...idle, document: { version: { term: 4, revision: 0 } } as ClusterState },
+    { ...idle, clusterState: { version: { term: 4, revision: 0 } } as ClusterState },
     false,
   ],
-  ['changed when there is no cluster state any more', idle, { ...idle, document: null }, false],
+  ['changed when there is no cluster state any more', idle, { ...idle, clusterState: null }, false],
 ])(
   "a node's permission to serve packages counts as changed only if the change needs action: it is %s",
   (_, before, after, same) => {
