@@ -225,6 +225,24 @@ describe('a route is replaced while the active NIC has no link, and the standby 
     expect(defaultRouteAfterFailover(() => {})).toBe('10.77.0.253');
   });
 
+  it('the removal of one next hop is no replacement, because the host may be clearing the NIC', () => {
+    const bench = new TakeoverBench();
+    const route = bench.kernel.routes.find(({ destination }) => destination === '0.0.0.0/0')!;
+    delete route.gateway;
+    route.nextHops = ['10.77.0.253', '10.77.0.254'].map((gateway) => ({ nic: 'eth0', gateway, hops: 0, flags: 0 }));
+    bench.start().pass(3000);
+    bench.carrier('eth1', false);
+    bench.carrier('eth0', false);
+    delete route.nextHops;
+    route.gateway = '10.77.0.253';
+    bench.observe();
+    bench.pass(2000);
+    bench.carrier('eth1', true);
+    bench.pass(100);
+    const moved = bench.kernel.routes.find(({ destination, nic }) => destination === '0.0.0.0/0' && nic === 'eth1');
+    expect(moved?.nextHops).toHaveLength(2);
+  });
+
   it('it moves in its recorded form if the NIC has also lost an address, with which the kernel alters routes', () => {
     const loseAddress = ({ kernel }: TakeoverBench) => kernel.nics['eth0']!.addresses.shift();
     expect(defaultRouteAfterFailover(loseAddress)).toBe('10.77.0.254');
