@@ -312,6 +312,23 @@ test.each([
   expect(judgePlays(comparison, tradeOffsAgainst('0.11.0'))).toMatchObject({ is });
 });
 
+test.each([
+  { until: 35, referenceUntil: 29, is: 'trade-off' },
+  { until: 41, referenceUntil: 29, is: 'worse' },
+  { until: 22, referenceUntil: 12, is: 'worse' },
+])(
+  'against a reference that is down from the first pull until $referenceUntil s, a restart until $until s is $is',
+  ({ until, referenceUntil, is }) => {
+    const candidate = played({ 0: 'alpha' }, [
+      [10, 13],
+      [16, until],
+    ]);
+    const reference = played({ 0: 'alpha' }, [[10, referenceUntil]]);
+    const history = historyOf([pull(10, 12), pull(16, 18)]);
+    expect(judgePlays({ history, candidate, reference }, tradeOffsAgainst('0.11.0'))).toMatchObject({ is });
+  },
+);
+
 test('a known harm excuses only its own seed and kind, and only against staying put', () => {
   const { seed, kind } = KNOWN_HARMS[0]!;
   expect(findKnownHarm(seed, kind, 'staying-put')).toBe(KNOWN_HARMS[0]);

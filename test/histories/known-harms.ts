@@ -49,6 +49,18 @@ export const KNOWN_HARMS: readonly KnownHarm[] = [
     cause:
       'A package leaves a link that loses 5% of its frames for a node on which the service is not bound to the virtual IP. The move is undone after 8 s.',
   },
+  {
+    seed: 250_832_918,
+    kind: 'moved-to-worse-node',
+    cause:
+      'A package leaves a link that loses 20% of its frames, and the link of its new node then loses 40%. It is still there 35 s later.',
+  },
+  {
+    seed: 250_832_958,
+    kind: 'moved-to-worse-node',
+    cause:
+      'A package leaves a dead LACP member for a node on which its port is blocked. The first node loses power before the move is undone.',
+  },
 ];
 
 /** Nothing is excused against a release, so a listed history still reveals a regression. */

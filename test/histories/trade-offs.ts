@@ -11,7 +11,7 @@ import { clip, lengthOf, type Period } from '../../src/simulation/downtime/perio
 import { isGateway, nodesOf, SWITCHES } from '../matrix/sites.js';
 import { RELEASES } from '../release.js';
 import type { ContenderName } from './contenders.js';
-import type { History, TimedFault } from './history.js';
+import { START_MS, type History, type TimedFault } from './history.js';
 import type { Play, Stay } from './play.js';
 
 export interface Comparison {
@@ -200,6 +200,24 @@ function secondOutages({ history, candidate, reference }: Comparison): Period[] 
   );
 }
 
+/** A carrier loss within this time of another one is not forgiven. */
+const RECENT_LOSS_MS: Ms = 30_000;
+
+/**
+ * Returns the end of an outage that the candidate began at the second of two carrier losses, and the reference at the first.
+ * The period is as long as the time between the two losses.
+ */
+function laterRestarts({ history, reference }: Comparison): Period[] {
+  if (history.site.nics.length > 1) return [];
+  const [first, second] = history.faults.filter(({ text }) =>
+    [`cut ${nodeAt(reference, START_MS)}.eth0`, `switch-off ${SWITCHES.eth0}`].includes(text),
+  );
+  if (first === undefined || second === undefined) return [];
+  const restart = reference.clients[0]!.downtime.find(({ toMs }) => toMs > second.fromMs);
+  if (restart === undefined || restart.fromMs >= second.fromMs) return [];
+  return [{ fromMs: restart.toMs, toMs: restart.toMs + second.fromMs - first.fromMs }];
+}
+
 function endsOfShortSwitchOutages({ history }: Comparison): Period[] {
   return history.faults.flatMap(({ text, fromMs, repairedMs = Infinity }) =>
     text === `switch-off ${SWITCHES.eth0}` && repairedMs - fromMs <= SHORT_OUTAGE_MS
@@ -294,6 +312,12 @@ export const TRADE_OFFS = {
     introducedIn: '0.12.0',
     boundMs: SHORT_OUTAGE_MS,
     find: secondOutages,
+  },
+  'second-pull-restarts': {
+    reason: 'A second pull restarts the programs as the first used to, so they are ready that much later.',
+    introducedIn: '0.12.0',
+    boundMs: RECENT_LOSS_MS,
+    find: laterRestarts,
   },
   'switch-return-unannounced': {
     reason:

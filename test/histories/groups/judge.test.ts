@@ -43,6 +43,11 @@ const returnsAt = (at: number): Run[] => [
   ...ran(['app'], { 0: 'alpha', 200: null, [at]: 'alpha' }),
 ];
 const appDownUntil = (at: number): Run[] => ran(['app'], { 0: 'alpha', 200: null, [at]: 'alpha' });
+const RECOVERS_IN_PLACE = [...ran(['db'], { 0: 'alpha' }), ...appDownUntil(275)];
+const leavesThenStartsAt = (at: number): Run[] => [
+  ...ran(['db'], { 0: 'alpha', 260: 'beta' }),
+  ...ran(['app'], { 0: 'alpha', 200: null, [at]: 'beta' }),
+];
 const APART = [
   ...ran(['fs'], { 0: 'alpha' }),
   ...ran(['db'], { 0: 'alpha', 100: 'beta' }),
@@ -71,20 +76,27 @@ test.each<Case>([
     events: [fails('alpha', 200, 1300)],
     candidate: leavesAt(300),
     reference: leavesAt(216),
+    verdict: price('failures-awaited'),
+  },
+  {
+    why: 'the group stays there for far more than a startTimeout',
+    events: [fails('alpha', 200, 1300)],
+    candidate: leavesAt(330),
+    reference: leavesAt(216),
     verdict: worse('longer-outage'),
   },
   {
-    why: 'the operator chose that node',
-    events: [moved('db', 'alpha'), fails('alpha', 200, 1300)],
-    candidate: leavesAt(300),
-    reference: leavesAt(216),
-    verdict: price('chosen-node-kept'),
+    why: 'the group leaves a node just before its repair',
+    events: [fails('alpha', 200, 270)],
+    candidate: leavesThenStartsAt(400),
+    reference: RECOVERS_IN_PLACE,
+    verdict: price('repair-unforeseen'),
   },
   {
-    why: 'the group stays on a chosen node for far more than a startTimeout',
-    events: [moved('db', 'alpha'), fails('alpha', 200, 1300)],
-    candidate: leavesAt(330),
-    reference: leavesAt(216),
+    why: 'the application then stays down on the new node',
+    events: [fails('alpha', 200, 270)],
+    candidate: leavesThenStartsAt(460),
+    reference: RECOVERS_IN_PLACE,
     verdict: worse('longer-outage'),
   },
   {

@@ -4,7 +4,15 @@ import type { Ms } from '../../../src/core/base/time.js';
 import { clip, type Period } from '../../../src/simulation/downtime/periods.js';
 import type { TradeOff } from '../trade-offs.js';
 import { hopelessPeriods, servedPeriods, type GroupExperience, type Outage } from './experience.js';
-import { applicationsOf, faultsOf, isDuring, type GroupHistory, type ProgramFault, type Run } from './history.js';
+import {
+  applicationsOf,
+  faultsOf,
+  isDuring,
+  packagesOf,
+  type GroupHistory,
+  type ProgramFault,
+  type Run,
+} from './history.js';
 
 export interface GroupComparison {
   history: GroupHistory;
@@ -35,11 +43,12 @@ function outagesForFaults(history: GroupHistory, find: (fault: ProgramFault, nam
   );
 }
 
-/** Returns the first `startTimeout` of each fault on the node to which the operator last moved the group. */
-function waitsOnChosenNodes({ history }: GroupComparison): Outage[] {
-  const moves = history.events.filter((it) => it.is === 'move');
-  return outagesForFaults(history, ({ node, fromMs }) =>
-    moves.findLast(({ atMs }) => atMs < fromMs)?.to === node ? [{ fromMs, toMs: fromMs + history.startTimeoutMs }] : [],
+/** Returns the first `startTimeout` of each fault on the group's node, for the faulty package and all that need it. */
+function waitsOnFaultyNodes({ history, candidate }: GroupComparison): Outage[] {
+  return packagesOf(history.shape).flatMap((name) =>
+    faultsOf(history, name)
+      .filter(({ node, fromMs }) => databaseAt(candidate, fromMs)?.node === node)
+      .map(({ fromMs }) => ({ fromMs, toMs: fromMs + history.startTimeoutMs, package: name })),
   );
 }
 
@@ -90,12 +99,30 @@ function separations({ history, candidate }: GroupComparison): Outage[] {
   return clip(apart, { fromMs: move.atMs, toMs: Infinity }).map((it) => ({ ...it, package: 'app' }));
 }
 
+/** Returns the last run of the database that ended on the node during the fault, or before a start could show the repair. */
+function departureFor(fault: ProgramFault, { history, candidate }: GroupComparison): Run | undefined {
+  const seemsFaulty = { fromMs: fault.fromMs, toMs: fault.toMs + history.startTimeoutMs };
+  return candidate.runs.findLast(
+    (it) => it.package === 'db' && it.node === fault.node && isDuring(seemsFaulty, it.toMs),
+  );
+}
+
+/** Returns two `startTimeout`s after the repair of a node, if the group has left that node within one of the repair. */
+function movesAroundRepairs(comparison: GroupComparison): Outage[] {
+  const { history, candidate } = comparison;
+  return outagesForFaults(history, (fault) => {
+    const left = departureFor(fault, comparison);
+    if (left === undefined || !databaseMoves(candidate).includes(left.toMs)) return [];
+    if (fault.toMs - left.toMs > history.startTimeoutMs) return [];
+    return [{ fromMs: fault.toMs, toMs: fault.toMs + 2 * history.startTimeoutMs }];
+  });
+}
+
 /** Returns the time from the repair of a node that the group had left until its ban ends, while the group's new node fails. */
-function waitsForBans({ history, candidate }: GroupComparison): Outage[] {
+function waitsForBans(comparison: GroupComparison): Outage[] {
+  const { history } = comparison;
   return outagesForFaults(history, (repaired, name) => {
-    const left = candidate.runs.findLast(
-      (it) => it.package === 'db' && it.node === repaired.node && isDuring(repaired, it.toMs),
-    );
+    const left = departureFor(repaired, comparison);
     if (left === undefined) return [];
     const elsewhere = faultsOf(history, name).filter(({ node }) => node !== repaired.node);
     return clip(elsewhere, { fromMs: repaired.toMs, toMs: left.toMs + BAN_MS });
@@ -103,10 +130,10 @@ function waitsForBans({ history, candidate }: GroupComparison): Outage[] {
 }
 
 export const GROUP_TRADE_OFFS = {
-  'chosen-node-kept': {
-    reason: 'A group leaves a node that an operator chose only after its applications have failed for a startTimeout.',
+  'failures-awaited': {
+    reason: 'A dependent that fails may be warming up, so its group stays for up to a startTimeout.',
     introducedIn: '0.12.0',
-    outages: waitsOnChosenNodes,
+    outages: waitsOnFaultyNodes,
   },
   'fails-everywhere': {
     reason: 'Only a move shows whether another node has been repaired, so the database moves whenever a ban ends.',
@@ -132,6 +159,11 @@ export const GROUP_TRADE_OFFS = {
     reason: 'Nothing shows that a node has been repaired, so the group returns only when its ban ends.',
     introducedIn: '0.12.0',
     outages: waitsForBans,
+  },
+  'repair-unforeseen': {
+    reason: 'A group can leave a node just as it is repaired, and its application then has to start on the new node.',
+    introducedIn: '0.12.0',
+    outages: movesAroundRepairs,
   },
 } satisfies Record<string, GroupTradeOff>;
 
