@@ -31,6 +31,8 @@ const EXIT_DEGRADED = 5;
 /** The history needs a few samples, and each command a moment. */
 const SOON = { timeout: 30_000, interval: 1000 };
 const SLOW_MS = 50;
+/** The kernel drops frames at random, so the time that proves a loss has a long tail. The simulator checks the usual limit. */
+const LOSS_NAMED_WITHIN_MS = 3 * NAMED_WITHIN_MS;
 
 const lacks = kernelLabUnavailableReason() ?? (existsSync(LLDPD) ? null : 'needs lldpd');
 
@@ -95,7 +97,7 @@ async function checkCell(cell: Cell): Promise<void> {
       expect(isNamed(cell, faults), JSON.stringify(faults)).toBe(true);
       expect(JSON.stringify(diagnose(status))).toMatch(cell.mention);
     },
-    { timeout: NAMED_WITHIN_MS, interval: 500 },
+    { timeout: cell.state === 'lossy' ? LOSS_NAMED_WITHIN_MS : NAMED_WITHIN_MS, interval: 500 },
   );
   console.log(`${cell.title} was named after ${(lab.now() / 1000).toFixed(1)} s`);
 
