@@ -329,6 +329,16 @@ test.each([
   },
 );
 
+test('a later restart is not excused if the candidate has not served between the two pulls', () => {
+  const history = historyOf([pull(10, 12), pull(16, 18)]);
+  const comparison = {
+    history,
+    candidate: played({ 0: 'alpha' }, [[10, 35]]),
+    reference: played({ 0: 'alpha' }, [[10, 29]]),
+  };
+  expect(judgePlays(comparison, tradeOffsAgainst('0.11.0'))).toMatchObject({ is: 'worse' });
+});
+
 test('a known harm excuses only its own seed and kind, and only against staying put', () => {
   const { seed, kind } = KNOWN_HARMS[0]!;
   expect(findKnownHarm(seed, kind, 'staying-put')).toBe(KNOWN_HARMS[0]);

@@ -189,6 +189,13 @@ function cableOutages({ faults }: History, node: string): Period[] {
   });
 }
 
+/** Returns the periods in which the switch of those cables is off. */
+function switchOutages({ faults }: History): Period[] {
+  return faults
+    .filter(({ text }) => text === `switch-off ${SWITCHES.eth0}`)
+    .map(({ fromMs, repairedMs = Infinity }) => ({ fromMs, toMs: repairedMs }));
+}
+
 /** Returns the second outage of a node's only cable, if it is short and only the candidate has stayed for it. */
 function secondOutages({ history, candidate, reference }: Comparison): Period[] {
   if (history.site.nics.length > 1) return [];
@@ -207,23 +214,24 @@ const RECENT_LOSS_MS: Ms = 30_000;
  * Returns the end of an outage that the candidate began at the second of two carrier losses, and the reference at the first.
  * The period is as long as the time between the two losses.
  */
-function laterRestarts({ history, reference }: Comparison): Period[] {
-  if (history.site.nics.length > 1) return [];
-  const [first, second] = history.faults.filter(({ text }) =>
-    [`cut ${nodeAt(reference, START_MS)}.eth0`, `switch-off ${SWITCHES.eth0}`].includes(text),
-  );
+function laterRestarts({ history, candidate, reference }: Comparison): Period[] {
+  const node = nodeAt(reference, START_MS);
+  if (history.site.nics.length > 1 || node === undefined) return [];
+  const losses = [...cableOutages(history, node), ...switchOutages(history)];
+  const [first, second] = losses.sort((a, b) => a.fromMs - b.fromMs);
   if (first === undefined || second === undefined) return [];
+  const hasServedBetween = candidate.clients[0]!.downtime.every(
+    (it) => it.fromMs >= first.toMs || it.toMs < second.fromMs,
+  );
   const restart = reference.clients[0]!.downtime.find(({ toMs }) => toMs > second.fromMs);
-  if (restart === undefined || restart.fromMs >= second.fromMs) return [];
+  if (!hasServedBetween || restart === undefined || restart.fromMs >= second.fromMs) return [];
   return [{ fromMs: restart.toMs, toMs: restart.toMs + second.fromMs - first.fromMs }];
 }
 
 function endsOfShortSwitchOutages({ history }: Comparison): Period[] {
-  return history.faults.flatMap(({ text, fromMs, repairedMs = Infinity }) =>
-    text === `switch-off ${SWITCHES.eth0}` && repairedMs - fromMs <= SHORT_OUTAGE_MS
-      ? { fromMs: repairedMs, toMs: Infinity }
-      : [],
-  );
+  return switchOutages(history)
+    .filter((outage) => lengthOf(outage) <= SHORT_OUTAGE_MS)
+    .map(({ toMs }) => ({ fromMs: toMs, toMs: Infinity }));
 }
 
 /** A trade-off with this bound excuses the resets and restarts of a move, but no downtime. */

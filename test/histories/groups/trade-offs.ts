@@ -34,9 +34,13 @@ function databaseAt({ runs }: GroupExperience, atMs: Ms): Run | undefined {
   return runs.findLast((it) => it.package === 'db' && it.fromMs <= atMs);
 }
 
-/** Returns an outage for each application and each period that `find` returns for one of its faults. */
-function outagesForFaults(history: GroupHistory, find: (fault: ProgramFault, name: string) => Period[]): Outage[] {
-  return applicationsOf(history.shape).flatMap((name) =>
+/** Returns an outage for each of the named packages and each period that `find` returns for one of its faults. */
+function outagesForFaults(
+  history: GroupHistory,
+  names: readonly string[],
+  find: (fault: ProgramFault, name: string) => Period[],
+): Outage[] {
+  return names.flatMap((name) =>
     faultsOf(history, name)
       .flatMap((fault) => find(fault, name))
       .map(({ fromMs, toMs }) => ({ fromMs, toMs, package: name })),
@@ -45,10 +49,8 @@ function outagesForFaults(history: GroupHistory, find: (fault: ProgramFault, nam
 
 /** Returns the first `startTimeout` of each fault on the group's node, for the faulty package and all that need it. */
 function waitsOnFaultyNodes({ history, candidate }: GroupComparison): Outage[] {
-  return packagesOf(history.shape).flatMap((name) =>
-    faultsOf(history, name)
-      .filter(({ node, fromMs }) => databaseAt(candidate, fromMs)?.node === node)
-      .map(({ fromMs }) => ({ fromMs, toMs: fromMs + history.startTimeoutMs, package: name })),
+  return outagesForFaults(history, packagesOf(history.shape), ({ node, fromMs }) =>
+    databaseAt(candidate, fromMs)?.node === node ? [{ fromMs, toMs: fromMs + history.startTimeoutMs }] : [],
   );
 }
 
@@ -80,7 +82,7 @@ function moveDuringWarmUp({ history, candidate }: GroupComparison): Ms[] {
 
 /** Returns the part of each fault in which another application is served on the faulty node. */
 function failuresBesideWorkingApplications({ history, candidate }: GroupComparison): Outage[] {
-  return outagesForFaults(history, (fault, name) => {
+  return outagesForFaults(history, applicationsOf(history.shape), (fault, name) => {
     const runsThere = candidate.runs.filter(({ node }) => node === fault.node);
     const others = applicationsOf(history.shape).filter((it) => it !== name);
     const served = others.flatMap((it) => servedPeriods(history, runsThere, it));
@@ -110,7 +112,7 @@ function departureFor(fault: ProgramFault, { history, candidate }: GroupComparis
 /** Returns two `startTimeout`s after the repair of a node, if the group has left that node within one of the repair. */
 function movesAroundRepairs(comparison: GroupComparison): Outage[] {
   const { history, candidate } = comparison;
-  return outagesForFaults(history, (fault) => {
+  return outagesForFaults(history, applicationsOf(history.shape), (fault) => {
     const left = departureFor(fault, comparison);
     if (left === undefined || !databaseMoves(candidate).includes(left.toMs)) return [];
     if (fault.toMs - left.toMs > history.startTimeoutMs) return [];
@@ -121,7 +123,7 @@ function movesAroundRepairs(comparison: GroupComparison): Outage[] {
 /** Returns the time from the repair of a node that the group had left until its ban ends, while the group's new node fails. */
 function waitsForBans(comparison: GroupComparison): Outage[] {
   const { history } = comparison;
-  return outagesForFaults(history, (repaired, name) => {
+  return outagesForFaults(history, applicationsOf(history.shape), (repaired, name) => {
     const left = departureFor(repaired, comparison);
     if (left === undefined) return [];
     const elsewhere = faultsOf(history, name).filter(({ node }) => node !== repaired.node);
