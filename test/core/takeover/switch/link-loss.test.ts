@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { Route } from '../../../../src/core/input.js';
+import { PROTOCOL_RA } from '../../../../src/core/io/advertised-gateway.js';
 import { TakeoverBench } from '../bench.js';
 import { FloatingBench, FLOATING_V4, packageWithAddresses } from '../floating/floating-bench.js';
 
@@ -241,6 +242,42 @@ describe('a route is replaced while the active NIC has no link, and the standby 
     bench.pass(100);
     const moved = bench.kernel.routes.find(({ destination, nic }) => destination === '0.0.0.0/0' && nic === 'eth1');
     expect(moved?.nextHops).toHaveLength(2);
+  });
+
+  it('a next hop that came and went is not recorded', () => {
+    const bench = new TakeoverBench().start();
+    bench.pass(3000);
+    bench.carrier('eth1', false);
+    bench.carrier('eth0', false);
+    const route = bench.kernel.routes.find(({ destination }) => destination === '0.0.0.0/0')!;
+    delete route.gateway;
+    route.nextHops = ['10.77.0.254', '10.77.0.253'].map((gateway) => ({ nic: 'eth0', gateway, hops: 0, flags: 0 }));
+    bench.observe();
+    bench.pass(200);
+    delete route.nextHops;
+    route.gateway = '10.77.0.254';
+    bench.observe();
+    bench.pass(2000);
+    bench.carrier('eth1', true);
+    bench.pass(100);
+    const moved = bench.kernel.routes.filter(({ destination, nic }) => destination === '0.0.0.0/0' && nic === 'eth1');
+    expect(moved.map(({ gateway }) => gateway)).toEqual(['10.77.0.254']);
+  });
+
+  it('a newly advertised router does not replace a static route that the host has removed', () => {
+    const bench = new TakeoverBench();
+    const route = bench.kernel.routes.find(({ destination }) => destination === '::/0')!;
+    const staticGateway = route.gateway;
+    bench.start().pass(3000);
+    bench.carrier('eth1', false);
+    bench.carrier('eth0', false);
+    Object.assign(route, { protocol: PROTOCOL_RA, gateway: 'fe80::253', expiresS: 1800 });
+    bench.observe();
+    bench.pass(2000);
+    bench.carrier('eth1', true);
+    bench.pass(100);
+    const moved = bench.kernel.routes.filter(({ destination, nic }) => destination === '::/0' && nic === 'eth1');
+    expect(moved.map(({ gateway }) => gateway)).toContain(staticGateway);
   });
 
   it('it moves in its recorded form if the NIC has also lost an address, with which the kernel alters routes', () => {
