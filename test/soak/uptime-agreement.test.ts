@@ -64,3 +64,11 @@ test.each([
   const reports = { alpha: { web: [], cache: [], db: [entry('at-least', ms)] } };
   expect(judgeUptimeReports([{ ...LONG, service: 'postgresql' }], reports)).toEqual(violations);
 });
+
+test.each([
+  { why: 'may include the second in which its stop has no effect yet', ms: 31_000, violations: [] },
+  { why: 'may not include more', ms: 31_100, violations: [expect.stringContaining('31.1 s (about)')] },
+])('the estimate for PostgreSQL $why', ({ ms, violations }) => {
+  const reports = { alpha: { web: [], cache: [], db: [entry('about', ms, 9000)] } };
+  expect(judgeUptimeReports([{ ...LONG, service: 'postgresql' }], reports)).toEqual(violations);
+});

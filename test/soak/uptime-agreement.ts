@@ -16,8 +16,11 @@ export type ReportedOutage = Pick<ReportEntry, 'ms' | 'bound' | 'partial'> & { f
 /** The outages according to `baton report`, by node and package. */
 export type UptimeReports = Record<string, Record<string, ReportedOutage[]>>;
 
-/** The report counts a program's stop from its beginning, and its start until its end. The program can answer a little longer and earlier. */
-const PROGRAM_MARGIN_MS = 500;
+/**
+ * The report counts a program's stop from its beginning, and its start until its end. The program can answer a little
+ * longer and earlier. During a reboot, Debian's unit takes about 400 ms to pass the stop on to PostgreSQL.
+ */
+const PROGRAM_MARGIN_MS: Record<Service, number> = { haproxy: 500, redis: 500, postgresql: 1000 };
 
 /**
  * An upper bound can begin too early by the rest of a lease (under 1 s), and end too late by a heartbeat interval (200 ms).
@@ -29,7 +32,7 @@ const FIRST_SIGN_MS: Record<Service, number> = { haproxy: 3000, redis: 11_000, p
 
 /** The client's outage lies between two answers, so the real one can be shorter by one interval at each end. */
 const shortestMs = ({ from, to }: Outage): number => to - from - 2 * PROBE_EVERY_MS;
-const longestMs = ({ from, to }: Outage): number => to - from + PROGRAM_MARGIN_MS;
+const longestMs = ({ service, from, to }: Outage): number => to - from + PROGRAM_MARGIN_MS[service];
 
 /** A brief outage can fall between two checks. One that ends on another node was detected, however brief it was. */
 export function mustBeReported(outage: Outage): boolean {
@@ -70,7 +73,7 @@ function findMismatch(outage: Outage, seen: readonly Outage[], reported: readonl
   return `${seconds(sum(entries.map(({ ms }) => ms)))} s (${[...bounds].join(', ')})`;
 }
 
-function compare(seen: readonly Outage[], reported: readonly ReportedOutage[]): string[] {
+function compare(service: Service, seen: readonly Outage[], reported: readonly ReportedOutage[]): string[] {
   const mismatches = seen.flatMap((outage) => {
     const mismatch = findMismatch(outage, seen, reported);
     return mismatch === null
@@ -78,7 +81,7 @@ function compare(seen: readonly Outage[], reported: readonly ReportedOutage[]): 
       : `${mismatch} for the outage from ${seconds(outage.from)} s to ${seconds(outage.to)} s`;
   });
   const invented = reported
-    .filter((entry) => leastMs(entry) > PROBE_EVERY_MS + PROGRAM_MARGIN_MS)
+    .filter((entry) => leastMs(entry) > PROBE_EVERY_MS + PROGRAM_MARGIN_MS[service])
     .filter((entry) => !seen.some((outage) => overlaps(entry, outage)))
     .map(({ from, ms }) => `an outage of ${seconds(ms)} s at ${seconds(from)} s that the client did not see`);
   return [...mismatches, ...invented];
@@ -90,7 +93,7 @@ export function judgeUptimeReports(outages: readonly Outage[], reports: UptimeRe
       const reported = packages[SERVICE_PACKAGES[service]];
       if (reported === undefined) return `${node} has no report on ${service}`;
       const seen = outages.filter((outage) => outage.service === service);
-      return compare(seen, reported).map((text) => `on ${service}, ${node} reports ${text}`);
+      return compare(service, seen, reported).map((text) => `on ${service}, ${node} reports ${text}`);
     }),
   );
 }
