@@ -280,6 +280,40 @@ describe('a route is replaced while the active NIC has no link, and the standby 
     expect(moved.map(({ gateway }) => gateway)).toContain(staticGateway);
   });
 
+  const ROUTE_TO_OTHER_SUBNET = {
+    destination: '192.0.2.0/24',
+    family: 4,
+    table: 254,
+    protocol: 4,
+    scope: 253,
+    type: 1,
+    tos: 0,
+    nic: 'eth0',
+    flags: 0,
+  } as const;
+
+  it.each([
+    { needs: 'a new on-link route', change: { gateway: '192.0.2.1' }, route: ROUTE_TO_OTHER_SUBNET },
+    { needs: 'a new subnet', change: { gateway: '10.78.0.254' }, local: '10.78.0.1' },
+    { needs: 'a new source address', change: { preferredSource: '10.77.0.7' }, local: '10.77.0.7' },
+  ])('it moves in its recorded form if the new one needs $needs, which is not recorded', ({ change, route, local }) => {
+    const addDependency = ({ kernel }: TakeoverBench) => {
+      if (route) kernel.apply({ do: 'append-route', route });
+      if (local) {
+        kernel.apply({
+          do: 'add-address',
+          nic: 'eth0',
+          address: { family: 4, local, prefixLength: 24, scope: 0, flags: 0 },
+        });
+      }
+      Object.assign(
+        kernel.routes.find(({ destination }) => destination === '0.0.0.0/0')!,
+        change,
+      );
+    };
+    expect(defaultRouteAfterFailover(addDependency)).toBe('10.77.0.254');
+  });
+
   it('it moves in its recorded form if the NIC has also lost an address, with which the kernel alters routes', () => {
     const loseAddress = ({ kernel }: TakeoverBench) => kernel.nics['eth0']!.addresses.shift();
     expect(defaultRouteAfterFailover(loseAddress)).toBe('10.77.0.254');
