@@ -48,6 +48,8 @@ const leavesThenStartsAt = (at: number): Run[] => [
   ...ran(['db'], { 0: 'alpha', 260: 'beta' }),
   ...ran(['app'], { 0: 'alpha', 200: null, [at]: 'beta' }),
 ];
+const HALTED: GroupEvent = { is: 'halt', package: 'app', ...period(210, 400) };
+const HANGS: GroupEvent = { is: 'hangs', package: 'app', node: 'alpha', ...period(200, 1300) };
 const APART = [
   ...ran(['fs'], { 0: 'alpha' }),
   ...ran(['db'], { 0: 'alpha', 100: 'beta' }),
@@ -83,6 +85,27 @@ test.each<Case>([
     events: [fails('alpha', 200, 1300)],
     candidate: leavesAt(330),
     reference: leavesAt(216),
+    verdict: worse('longer-outage'),
+  },
+  {
+    why: 'the first start after a halt hangs',
+    events: [HANGS, HALTED],
+    candidate: leavesAt(570),
+    reference: leavesAt(462),
+    verdict: price('hung-start-awaited'),
+  },
+  {
+    why: 'a hung start delays the move by far more than a startTimeout',
+    events: [HANGS, HALTED],
+    candidate: leavesAt(590),
+    reference: leavesAt(462),
+    verdict: worse('longer-outage'),
+  },
+  {
+    why: 'the first start after a halt fails at once',
+    events: [fails('alpha', 200, 1300), HALTED],
+    candidate: leavesAt(570),
+    reference: leavesAt(462),
     verdict: worse('longer-outage'),
   },
   {

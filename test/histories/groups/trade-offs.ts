@@ -54,6 +54,19 @@ function waitsOnFaultyNodes({ history, candidate }: GroupComparison): Outage[] {
   );
 }
 
+/** Returns the last `startTimeout` of an outage in which the operator has run a halted application on a node where its start hangs. */
+function waitsAfterHungStarts({ history, candidate }: GroupComparison): Outage[] {
+  return outagesForFaults(history, applicationsOf(history.shape), (fault, name) => {
+    const halt = history.events
+      .filter((it) => it.is === 'halt')
+      .find((it) => it.package === name && isDuring(fault, it.toMs));
+    if (fault.is !== 'hangs' || halt === undefined || databaseAt(candidate, halt.toMs)?.node !== fault.node) return [];
+    return candidate.outages
+      .filter((it) => it.package === name && isDuring(it, halt.toMs + history.startTimeoutMs))
+      .map(({ toMs }) => ({ fromMs: toMs - history.startTimeoutMs, toMs }));
+  });
+}
+
 /** Returns the restarts that moved the database. A restart on the same node is never a price. */
 function databaseMoves({ runs, restarts }: GroupExperience): Ms[] {
   const database = runs.filter((it) => it.package === 'db');
@@ -136,6 +149,11 @@ export const GROUP_TRADE_OFFS = {
     reason: 'A dependent that fails may be warming up, so its group stays for up to a startTimeout.',
     introducedIn: '0.12.0',
     outages: waitsOnFaultyNodes,
+  },
+  'hung-start-awaited': {
+    reason: 'That wait begins with a failure, and a start that hangs fails only after its own startTimeout.',
+    introducedIn: '0.12.0',
+    outages: waitsAfterHungStarts,
   },
   'fails-everywhere': {
     reason: 'Only a move shows whether another node has been repaired, so the database moves whenever a ban ends.',
