@@ -38,6 +38,18 @@ export const KNOWN_HARMS: readonly KnownHarm[] = [
       'A different port is blocked on each node. With reachability.failover, the package moves three times, and no move helps.',
   },
   {
+    seed: 149_709_506,
+    kind: 'moved-to-worse-node',
+    cause:
+      'The service is blocked on both nodes, and the first has lost IPv6. The move off it is undone, and the package stays there after the second is repaired.',
+  },
+  {
+    seed: 149_709_524,
+    kind: 'same-node-serves-worse',
+    cause:
+      'The packages leave a link that has flapped for a node that has just booted, and whose link loses 5% of its frames. One is still there 21 s later.',
+  },
+  {
     seed: 201_464_963,
     kind: 'moved-to-worse-node',
     cause:
