@@ -207,6 +207,13 @@ describe('the routes change during the up delay of the active NIC, which then fa
 });
 
 describe('a route is replaced while the active NIC has no link, and the standby returns first', () => {
+  const returnStandby = (bench: TakeoverBench): void => {
+    bench.observe();
+    bench.pass(2000);
+    bench.carrier('eth1', true);
+    bench.pass(100);
+  };
+
   const defaultRouteAfterFailover = (damage: (bench: TakeoverBench) => void): string | undefined => {
     const bench = new TakeoverBench().start();
     bench.pass(3000);
@@ -215,10 +222,7 @@ describe('a route is replaced while the active NIC has no link, and the standby 
     const route = bench.kernel.routes.find(({ destination }) => destination === '0.0.0.0/0')!;
     route.gateway = '10.77.0.253';
     damage(bench);
-    bench.observe();
-    bench.pass(2000);
-    bench.carrier('eth1', true);
-    bench.pass(100);
+    returnStandby(bench);
     return bench.kernel.routes.find(({ destination, nic }) => destination === '0.0.0.0/0' && nic === 'eth1')?.gateway;
   };
 
@@ -236,10 +240,7 @@ describe('a route is replaced while the active NIC has no link, and the standby 
     bench.carrier('eth0', false);
     delete route.nextHops;
     route.gateway = '10.77.0.253';
-    bench.observe();
-    bench.pass(2000);
-    bench.carrier('eth1', true);
-    bench.pass(100);
+    returnStandby(bench);
     const moved = bench.kernel.routes.find(({ destination, nic }) => destination === '0.0.0.0/0' && nic === 'eth1');
     expect(moved?.nextHops).toHaveLength(2);
   });
@@ -256,10 +257,7 @@ describe('a route is replaced while the active NIC has no link, and the standby 
     bench.pass(200);
     delete route.nextHops;
     route.gateway = '10.77.0.254';
-    bench.observe();
-    bench.pass(2000);
-    bench.carrier('eth1', true);
-    bench.pass(100);
+    returnStandby(bench);
     const moved = bench.kernel.routes.filter(({ destination, nic }) => destination === '0.0.0.0/0' && nic === 'eth1');
     expect(moved.map(({ gateway }) => gateway)).toEqual(['10.77.0.254']);
   });
@@ -272,10 +270,7 @@ describe('a route is replaced while the active NIC has no link, and the standby 
     bench.carrier('eth1', false);
     bench.carrier('eth0', false);
     Object.assign(route, { protocol: PROTOCOL_RA, gateway: 'fe80::253', expiresS: 1800 });
-    bench.observe();
-    bench.pass(2000);
-    bench.carrier('eth1', true);
-    bench.pass(100);
+    returnStandby(bench);
     const moved = bench.kernel.routes.filter(({ destination, nic }) => destination === '::/0' && nic === 'eth1');
     expect(moved.map(({ gateway }) => gateway)).toContain(staticGateway);
   });
