@@ -46,21 +46,30 @@ export function libraryLicense(
       .filter((file) => pattern.test(file))
       .map((file) => readFileSync(join(root, folder, file), 'utf8'))
       .join('\n');
+  const authorLine = (): string => {
+    const { author } = JSON.parse(readMatchingFiles(/^package\.json$/)) as { author?: string | { name: string } };
+    return author === undefined ? '' : `By ${typeof author === 'string' ? author : author.name}.\n`;
+  };
   const ownText = readMatchingFiles(/^(?:licen[cs]e|copying)/i);
   if (COMMON_LICENSES.includes(license) && (hasCommonLicenses || ownText === '')) {
     const place = hasCommonLicenses
       ? `in /usr/share/common-licenses/${license}`
       : `at https://spdx.org/licenses/${license}`;
-    const { author } = JSON.parse(readMatchingFiles(/^package\.json$/)) as { author?: string | { name: string } };
-    const by = author === undefined ? '' : `By ${typeof author === 'string' ? author : author.name}.\n`;
     return {
       ...component,
-      terms: `${by}The terms are ${place}.\n${readMatchingFiles(/^notice/i)}`,
+      terms: `${authorLine()}The terms are ${place}.\n${readMatchingFiles(/^notice/i)}`,
     };
   }
   const terms = ownText || licenseSection(readMatchingFiles(/^readme/i));
   if (terms === '') throw new PackagingError(`${folder} has no license file, and its README has no license section`);
+  if (/^licen[cs]e\s+MIT\s*$/i.test(terms)) return { ...component, terms: `${authorLine()}\n${mitTerms(root)}` };
   return { ...component, terms: `${terms}\n${readMatchingFiles(/^notice/i)}` };
+}
+
+/** Returns the terms of the MIT license, for a library that only names it. They are those of baton, without its copyright line. */
+function mitTerms(root: string): string {
+  const text = readFileSync(join(root, 'LICENSE'), 'utf8');
+  return text.slice(text.indexOf('Permission is hereby granted'));
 }
 
 /** Returns the license section of a README, or an empty string if there is none. */

@@ -2,7 +2,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { parseMetadata } from '../drivers/agent/metadata.js';
@@ -22,8 +22,8 @@ import { directoryForSuite } from './kit/scoped-directory.js';
 vi.setConfig({ testTimeout: 60_000 });
 const folder = directoryForSuite('parsers');
 
-function forAll<T>(values: fc.Arbitrary<T>, check: (value: T) => void, numRuns = 200): void {
-  fc.assert(
+async function forAll<T>(values: fc.Arbitrary<T>, check: (value: T) => void, numRuns = 200): Promise<void> {
+  await fc.assert(
     fc.property(values, (value) => void check(value)),
     { seed: 1, numRuns },
   );
@@ -47,8 +47,8 @@ function parseKeepalived(text: string): unknown {
   return parseKeepalivedFile(join(folder, 'k.conf'));
 }
 
-test('the YAML reader returns what the YAML library returns, or reports located problems', () => {
-  forAll(
+test('the YAML reader returns what the YAML library returns, or reports located problems', async () => {
+  await forAll(
     textOf(
       'a: ',
       'b: ',
@@ -75,8 +75,8 @@ test('the YAML reader returns what the YAML library returns, or reports located 
   );
 });
 
-test('the YAML reader accepts any value and an alias of it', () => {
-  forAll(
+test('the YAML reader accepts any value and an alias of it', async () => {
+  await forAll(
     fc.object({ key: word, values: [fc.string(), fc.integer(), fc.boolean()], maxDepth: 2 }),
     (value) => {
       expect(parseYamlDocument(stringify([value, value])).value).toEqual([value, value]);
@@ -85,8 +85,8 @@ test('the YAML reader accepts any value and an alias of it', () => {
   );
 });
 
-test('keepalived statements keep their quoted arguments and blocks', () => {
-  forAll(
+test('keepalived statements keep their quoted arguments and blocks', async () => {
+  await forAll(
     fc.array(fc.record({ keyword: word, words: fc.array(phrase) })),
     (block) => {
       const lines = block.map(({ keyword, words }) => [keyword, ...words.map((it) => JSON.stringify(it))].join(' '));
@@ -96,19 +96,21 @@ test('keepalived statements keep their quoted arguments and blocks', () => {
   );
 });
 
-test('any keepalived text is parsed or refused with a KeepalivedError', () => {
-  forAll(textOf('a', ' ', '\n', '{', '}', '"', '\\', '#', '$', '\0', 'include ', '*', 'k.conf'), (text) => {
+test('any keepalived text is parsed or refused with a KeepalivedError', async () => {
+  await forAll(textOf('a', ' ', '\n', '{', '}', '"', '\\', '#', '$', '\0', 'include ', '*', 'k.conf'), (text) => {
     const found = outcomeOf(() => parseKeepalived(text));
     if (!Array.isArray(found)) expect(found).toBeInstanceOf(KeepalivedError);
   });
 });
 
-test('a command line is split into the arguments that were quoted', () => {
-  forAll(fc.array(phrase), (args) => expect(splitCommandLine(args.map((it) => `'${it}'`).join(' '))).toEqual(args));
+test('a command line is split into the arguments that were quoted', async () => {
+  await forAll(fc.array(phrase), (args) =>
+    expect(splitCommandLine(args.map((it) => `'${it}'`).join(' '))).toEqual(args),
+  );
 });
 
-test('a text is the same in every encoding and with every line ending', () => {
-  forAll(
+test('a text is the same in every encoding and with every line ending', async () => {
+  await forAll(
     fc.tuple(textOf('a', 'ä', '😀', '\n'), fc.constantFrom('\n', '\r', '\r\n'), fc.constantFrom('', '\ufeff')),
     ([text, end, mark]) => {
       const saved = `${mark}#${text.replaceAll('\n', end)}`;
@@ -119,29 +121,29 @@ test('a text is the same in every encoding and with every line ending', () => {
   );
 });
 
-test('lines do not depend on how the text is divided into chunks', () => {
-  forAll(fc.array(textOf('a', '\n', '\r', '\u2028')), (chunks) => {
+test('lines do not depend on how the text is divided into chunks', async () => {
+  await forAll(fc.array(textOf('a', '\n', '\r', '\u2028')), (chunks) => {
     const lines = new LineSplitter();
     expect([...chunks.flatMap((chunk) => lines.add(chunk)), lines.rest]).toEqual(chunks.join('').split('\n'));
   });
 });
 
-test('durations and times are parsed to the value that was formatted', () => {
-  forAll(fc.nat(), (ms) => {
+test('durations and times are parsed to the value that was formatted', async () => {
+  await forAll(fc.nat(), (ms) => {
     expect(parseDuration(formatConfigDuration(ms))).toBe(ms);
     expect(parseTime(formatConfigDuration(ms), 1e12)).toBe(1e12 - ms);
     expect(parseTime(new Date(ms * 999).toISOString(), 0)).toBe(ms * 999);
   });
 });
 
-test('any other text is a finite time or no time', () => {
-  forAll(textOf('2026-02-', '30', '99', '1', ':', 'T', '-', ' ', 'd', 'min', ' ago'), (text) => {
+test('any other text is a finite time or no time', async () => {
+  await forAll(textOf('2026-02-', '30', '99', '1', ':', 'T', '-', ' ', 'd', 'min', ' ago'), (text) => {
     expect(Number.isFinite(parseTime(text, 1e12) ?? 0)).toBe(true);
   });
 });
 
-test('a route is formatted as it was written', () => {
-  forAll(
+test('a route is formatted as it was written', async () => {
+  await forAll(
     fc.tuple(fc.ipV4(), word, fc.subarray(['metric 5', 'src 10.0.0.1', 'mtu 1400', 'table 7', 'onlink'])),
     ([via, nic, options]) => {
       const line = [`default via ${via} dev ${nic}`, ...options].join(' ');
@@ -150,8 +152,8 @@ test('a route is formatted as it was written', () => {
   );
 });
 
-test('any fault is parsed or refused with a deliberate error', () => {
-  forAll(
+test('any fault is parsed or refused with a deliberate error', async () => {
+  await forAll(
     fc.tuple(
       fc.constantFrom('drop', 'loss', 'delay', 'freeze', 'constructor'),
       fc.subarray(['in', 'alpha.eth0', 'alpha', '5%', '1s', '.']),
@@ -163,8 +165,8 @@ test('any fault is parsed or refused with a deliberate error', () => {
   );
 });
 
-test('an operator command in a scenario keeps its arguments', () => {
-  forAll(fc.tuple(word, phrase), ([name, reason]) => {
+test('an operator command in a scenario keeps its arguments', async () => {
+  await forAll(fc.tuple(word, phrase), ([name, reason]) => {
     expect(parseOperatorCommand(['package', 'lock', name, '--reason', reason])).toMatchObject({
       package: name,
       reason,
@@ -172,15 +174,15 @@ test('an operator command in a scenario keeps its arguments', () => {
   });
 });
 
-test('a line of a recording keeps its text and bytes', () => {
-  forAll(fc.record({ text: fc.string({ unit: 'binary-ascii' }), bytes: fc.uint8Array() }), (input) => {
+test('a line of a recording keeps its text and bytes', async () => {
+  await forAll(fc.record({ text: fc.string({ unit: 'binary-ascii' }), bytes: fc.uint8Array() }), (input) => {
     const entry = { at: 1, input } as unknown as RecordedInput;
     expect(parseRecordingLine(formatRecordingLine(entry))).toEqual(entry);
   });
 });
 
-test('agent metadata keeps its parameters, and is invalid if it is cut short', () => {
-  forAll(fc.tuple(fc.array(fc.record({ name: word, required: fc.boolean() })), fc.nat()), ([parameters, cut]) => {
+test('agent metadata keeps its parameters, and is invalid if it is cut short', async () => {
+  await forAll(fc.tuple(fc.array(fc.record({ name: word, required: fc.boolean() })), fc.nat()), ([parameters, cut]) => {
     const tags = parameters.map(({ name, required }) => `<parameter name="${name}" required="${Number(required)}"/>`);
     const xml = `<resource-agent name="a"><parameters>${tags.join('\n')}</parameters></resource-agent>`;
     expect(parseMetadata(xml)).toMatchObject({ parameters });

@@ -41,7 +41,6 @@ export interface AdvisedTimeout {
 }
 
 const METADATA_TIMEOUT_MS = 15_000;
-const WHITE_SPACE_MAX = 80;
 /** A number without a unit means seconds. */
 const UNIT_MS: Readonly<Record<string, number>> = {
   ms: 1,
@@ -62,9 +61,6 @@ const parser = new XMLParser({
   parseAttributeValue: false,
   parseTagValue: false,
   processEntities: true,
-  // Entities are not expanded, because agent metadata needs no document type declaration, and custom entities could
-  // expand without limit.
-  htmlEntities: false,
   isArray: (name) => ['parameter', 'action', 'shortdesc', 'content'].includes(name),
 });
 
@@ -72,6 +68,7 @@ const parser = new XMLParser({
 export function parseMetadata(text: string): AgentMetadata | null {
   const begin = text.indexOf('<?xml');
   const xml = begin < 0 ? text : text.slice(begin);
+  // Agent metadata needs no entities of its own, which could expand without limit.
   if (/<!DOCTYPE/i.test(xml) && /<!ENTITY/i.test(xml)) return null;
   const root = parseXml(xml)?.['resource-agent'];
   if (!isRecord(root)) return null;
@@ -88,9 +85,7 @@ export function parseMetadata(text: string): AgentMetadata | null {
   };
 }
 
-function parseXml(text: string): Fields | null {
-  // The validator takes quadratic time for a run of white space within a tag.
-  const xml = text.replace(/\s+/g, (run) => run.slice(0, WHITE_SPACE_MAX));
+function parseXml(xml: string): Fields | null {
   try {
     return XMLValidator.validate(xml) === true ? (parser.parse(xml) as Fields) : null;
   } catch {

@@ -13,7 +13,7 @@ describe.skipIf(!asRoot || !existsSync(CHECK_NRPE))('NRPE (needs root and nagios
   let servers: Servers;
   const ask = (command = 'baton') => servers.on('alpha', `${CHECK_NRPE} -n -H 127.0.0.1 -t 30 -c ${command}`);
   const expectResult = (code: number, text: RegExp) =>
-    expect.poll(ask, { timeout: 60_000 }).toEqual({ code, text: expect.stringMatching(text) as string });
+    expect.poll(() => ask(), { timeout: 60_000 }).toEqual({ code, text: expect.stringMatching(text) as string });
   const signalAlpha = (signal: string) => servers.succeed('alpha', `kill -${signal} $(cat $OWN/batond.pid)`);
 
   beforeAll(async () => {

@@ -1,7 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { escapeControlCharacters } from '../../src/config/reading/characters.js';
 import type { OperatorOverrides } from '../../src/core/membership/replication/cluster-state.js';
@@ -12,9 +12,9 @@ import { describeReason } from '../../src/render/wording/reasons.js';
 
 const baton = fileURLToPath(new URL('../../bin/baton.js', import.meta.url));
 
-test("terminal output keeps baton's own colors, and escapes other colors, control sequences and line feeds", () => {
+test("terminal output keeps baton's own colors, and escapes other colors, control sequences and line feeds", async () => {
   const unit = fc.constantFrom('\u001b[32m', '\u001b[39m', '\u001b[2J', '\u001b[', '\u009b', '\n', '\r', '1', 'm');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.string({ unit }), (text) => {
       const shown = escapeControlCharacters(text);
       expect(sanitizeForTerminal(text + ansiColors.bad(text) + text)).toBe(

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { LineSplitter } from '../../src/client/lines.js';
 
@@ -12,13 +12,13 @@ test('the line splitter accepts chunks that end anywhere and splits only at line
   expect(lines.rest).toBe('{');
 });
 
-test('the lines do not depend on where the chunks end', () => {
+test('the lines do not depend on where the chunks end', async () => {
   const chunk = fc.array(fc.constantFrom(...'a\n\r\u2028é')).map((characters) => characters.join(''));
   const property = fc.property(fc.array(chunk), (chunks) => {
     const lines = new LineSplitter();
     expect([...chunks.flatMap((piece) => lines.add(piece)), lines.rest]).toEqual(chunks.join('').split('\n'));
   });
-  fc.assert(property, { seed: 1, numRuns: 500 });
+  await fc.assert(property, { seed: 1, numRuns: 500 });
 });
 
 test('a long line can arrive in very many chunks', () => {

@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { importKeepalived } from '../../src/cli/setup/keepalived/import.js';
 import { ConfigEditor } from '../../src/config/editor.js';
@@ -70,11 +70,11 @@ describe.skipIf(!existsSync('/usr/lib/python3/dist-packages/yaml'))(
       expect(meaningOf(resave(['{ on: [killall, -0] }'])[0]!)).toEqual({ true: ['killall', '0'] });
     });
 
-    test('every string that baton has written is unchanged', () => {
+    test('every string that baton has written is unchanged', async () => {
       const unit = fc.constantFrom(...'0179-+._:eExXoOnNyY?=~#,[{ \'"/');
       const words = [
         ...TRAPS,
-        ...fc.sample(fc.string({ unit, minLength: 1, maxLength: 5 }), { seed: SEED, numRuns: 300 }),
+        ...(await fc.sample(fc.string({ unit, minLength: 1, maxLength: 5 }), { seed: SEED, numRuns: 300 })),
       ];
       const values = words.map((word) => ({ [word]: word, list: [word, { [word]: [word] }] }));
       const texts = values.flatMap((value) => {

@@ -1,7 +1,7 @@
 /** Evaluates the JSON report of a vitest run. */
 
 import { readFileSync } from 'node:fs';
-import type { JsonTestResults } from 'vitest/reporters';
+import type { JsonTestResults } from 'vitest/node';
 import { RELEASE_TAG } from '../suites.js';
 import { ALLOWED_SKIPS } from './exceptions.js';
 

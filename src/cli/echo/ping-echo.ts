@@ -16,7 +16,8 @@ async function ask({ nic, to, count, bytes, whole }: EchoRequests): Promise<Echo
     extra: ['-I', nic, '-i', `${ECHO_INTERVAL_MS / 1000}`, ...(whole ? ['-M', 'do'] : [])],
   });
   if (!alive) return { received: 0, meanMs: null };
-  const lost = Number.parseFloat(packetLoss);
+  // The library declares a number, but returns text.
+  const lost = Number(packetLoss);
   const meanMs = Number.parseFloat(avg);
   return {
     received: Number.isFinite(lost) ? Math.round(count * (1 - lost / 100)) : count,

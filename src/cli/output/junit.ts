@@ -1,6 +1,6 @@
 /** Formats test results as JUnit XML for CI servers. */
 
-import { XMLBuilder } from 'fast-xml-parser';
+import XMLBuilder from 'fast-xml-builder';
 import type { Ms } from '../../core/base/time.js';
 
 export interface TestSuite {

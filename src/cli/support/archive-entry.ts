@@ -43,9 +43,11 @@ export async function readRotatedLogTail(path: string, bytesMax = TAIL_BYTES): P
   const rotated = listDirectoryOrEmpty(folder).filter(
     (name) => /^\d{8}-\d{4}-\d+-(.*)$/.exec(name)?.[1] === basename(path),
   );
+  // The counter in a name may or may not have a leading zero, and can exceed 9.
+  rotated.sort(new Intl.Collator('en', { numeric: true }).compare);
   const pieces: Buffer[] = [];
   let room = bytesMax;
-  for (const name of [...rotated.sort(), basename(path)].reverse()) {
+  for (const name of [...rotated, basename(path)].reverse()) {
     const { piece, isWhole } = await readFileTail(join(folder, name), room);
     // A truncated first line is dropped, because it may start with the remainder of a secret that would no longer be
     // recognized.

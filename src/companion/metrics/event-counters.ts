@@ -6,7 +6,7 @@
  * used is initialized to 0.
  */
 
-import { Counter, Histogram, Registry } from 'prom-client';
+import { Counter, Histogram, Registry } from '@prometheus-io/client';
 import type { Cluster } from '../../config/cluster.js';
 import { causesWhere } from '../../core/reporting/placement-causes.js';
 import type { JournalEntry, PackageStatus } from '../../core/status.js';
@@ -83,7 +83,7 @@ export class EventCounters {
     if (reason?.from !== undefined) this.#moves.inc({ package: name, cause: reason.cause });
   }
 
-  #counter(name: string, help: string, labelNames: string[]): Counter {
+  #counter<Label extends string>(name: string, help: string, labelNames: Label[]): Counter<Label> {
     return new Counter({ name, help, labelNames, registers: [this.registry] });
   }
 }

@@ -3,7 +3,7 @@
  * unresponsive daemon shows as `baton_up 0` and never with stale health values.
  */
 
-import { Counter, Gauge, Registry } from 'prom-client';
+import { Counter, Gauge, Registry } from '@prometheus-io/client';
 import type { DaemonStatus, JournalLine } from '../../core/reporting/daemon-status.js';
 import { ProbeCounters } from '../../render/measured-paths.js';
 import type { CompanionContext } from '../service.js';

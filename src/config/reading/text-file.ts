@@ -21,13 +21,11 @@ export function readTextFile(path: string): string {
 
 /** Decodes the bytes and converts all line endings to line feeds. Bytes that are invalid in the encoding become U+FFFD. */
 export function decodeTextFile(bytes: Uint8Array): string {
-  return (
-    new TextDecoder(detectEncoding(bytes))
-      .decode(bytes)
-      .replace(/\r\n?/g, '\n')
-      // Remove byte order marks at the start of any line, which result from concatenating files.
-      .replace(/^\ufeff/gm, '')
-  );
+  return new TextDecoder(detectEncoding(bytes))
+    .decode(bytes)
+    .replace(/\r\n?/g, '\n')
+    // Remove byte order marks at the start of any line, which result from concatenating files.
+    .replace(/^\ufeff/gm, '');
 }
 
 /**

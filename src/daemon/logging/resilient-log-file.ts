@@ -8,7 +8,7 @@ import { chmodSync, constants, lstatSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { finished, Writable } from 'node:stream';
-import { createStream, type Options, type RotatingFileStream } from 'rotating-file-stream';
+import { createStream, type Options, type OptionsWithoutRotate, type RotatingFileStream } from 'rotating-file-stream';
 import { READ_WITHOUT_WAITING } from '../../config/reading/bounded-file.js';
 import type { Ms } from '../../core/base/time.js';
 
@@ -102,7 +102,8 @@ export class ResilientLogFile extends Writable {
 
   #open(): RotatingFileStream {
     removeWorldAccess(join(this.#options.path, this.#name));
-    const file = createStream(this.#name, { ...this.#options, mode: 0o640 });
+    // The library declares one signature for each way of naming rotated files, and chooses by `rotate` at run time.
+    const file = createStream(this.#name, { ...this.#options, mode: 0o640 } as OptionsWithoutRotate);
     this.#error = null;
     file.on('error', (error: Error) => {
       this.#error = error;

@@ -92,6 +92,20 @@ describe('reading the tail of a rotated log file', () => {
     expect(await readRotatedLogTail(join(folder, 'a.log'), bytes)).toBe(text);
   });
 
+  test('the newest rotated logs are found among names with and without a leading zero', async () => {
+    const oldestFirst = [
+      '20260101-0000-02',
+      '20260101-0001-01',
+      '20260101-0001-2',
+      '20260101-0001-10',
+      '20260102-0000-1',
+    ];
+    for (const [i, prefix] of oldestFirst.entries()) writeFileSync(join(folder, `${prefix}-b.log`), `${i}\n`);
+    writeFileSync(join(folder, 'b.log'), 'now\n');
+    expect(await readRotatedLogTail(join(folder, 'b.log'))).toBe('0\n1\n2\n3\n4\nnow\n');
+    expect(await readRotatedLogTail(join(folder, 'b.log'), 9)).toBe('3\n4\nnow\n');
+  });
+
   test('reading the tail of a device file is rejected', () =>
     expect(readRotatedLogTail('/dev/null')).rejects.toThrow('not a regular file'));
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { wouldOverwriteTargetEdits } from '../../../src/companion/copy/delivery.js';
 import {
@@ -87,7 +87,7 @@ test('a corrupt version marker of a copied directory is treated as absent, and a
   expect(() => parseCopyMarker('{"version":2}')).toThrow('format version 2');
 });
 
-test('in any sequence of writes, file copies and lost version markers, no copy overwrites a write that its source lacks', () => {
+test('in any sequence of writes, file copies and lost version markers, no copy overwrites a write that its source lacks', async () => {
   const node = fc.nat(2);
   const step = fc.tuple(fc.constantFrom('write', 'copy', 'copy', 'copy', 'copy', 'copy', 'forget'), node, node);
   let copies = 0;
@@ -114,6 +114,6 @@ test('in any sequence of writes, file copies and lost version markers, no copy o
       there.mark = marker(here.mark.descent, summary(lookAt(there).fingerprint));
     }
   });
-  fc.assert(property, { numRuns: 500 });
+  await fc.assert(property, { numRuns: 500 });
   expect(copies).toBeGreaterThan(10);
 });

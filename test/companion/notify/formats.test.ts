@@ -1,6 +1,6 @@
 /** Tests the webhook formats against the constraints that each service publishes, and the escaping in templates. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { XMLParser } from 'fast-xml-parser';
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
@@ -92,7 +92,7 @@ test('alerts are sent singly and in order, after a notice of any that were dropp
 
 const awkwardText = fc.string({ unit: fc.constantFrom(...'"\'\\&<>=+% {}[],aü😀', '{{id}}', '$&', '\\u00') });
 
-test('any value arrives unchanged through a template of each type', () => {
+test('any value arrives unchanged through a template of each type', async () => {
   const xml = new XMLParser({ ignoreAttributes: false, htmlEntities: true, trimValues: false, parseTagValue: false });
   const check = (text: string): void => {
     const json = fillTemplate('["\\"{{text}}\\\\", {{ text }}, {{node}}, "{{node}}"]', 'application/json', { text });
@@ -103,16 +103,16 @@ test('any value arrives unchanged through a template of each type', () => {
     expect(xml.parse(element)).toEqual({ a: { '@_b': text, c: text } });
     expect(fillTemplate('{{text}}', 'text/plain', { text })).toBe(text);
   };
-  fc.assert(fc.property(awkwardText, check), { seed: 1 });
+  await fc.assert(fc.property(awkwardText, check), { seed: 1 });
 });
 
-test('an accepted JSON template yields JSON for any value', () => {
+test('an accepted JSON template yields JSON for any value', async () => {
   const check = (inner: string, id: string): void => {
     const template = `["${inner}"]`;
     fc.pre(templateProblem(template, 'application/json') === null);
     JSON.parse(fillTemplate(template, 'application/json', { id }));
   };
-  fc.assert(fc.property(awkwardText, awkwardText, check), { seed: 1, numRuns: 500 });
+  await fc.assert(fc.property(awkwardText, awkwardText, check), { seed: 1, numRuns: 500 });
 });
 
 test('the length of a template is limited', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { prefixContains, parseAddress, parsePrefix, whyNotHostAddress } from '../../../src/config/values/address.js';
 import { parseDuration, formatConfigDuration } from '../../../src/config/values/duration.js';
@@ -34,8 +34,8 @@ describe('canonical text (RFC 5952)', () => {
     expect(parseAddress(text)).toBeNull();
   });
 
-  test('canonicalizing an IPv6 address is idempotent and agrees with the URL parser', () => {
-    fc.assert(
+  test('canonicalizing an IPv6 address is idempotent and agrees with the URL parser', async () => {
+    await fc.assert(
       fc.property(fc.ipV6(), (text) => {
         const once = parseAddress(text);
         if (once === null) return;
@@ -45,8 +45,8 @@ describe('canonical text (RFC 5952)', () => {
     );
   });
 
-  test('the address, prefix and duration parsers never throw on arbitrary strings', () => {
-    fc.assert(
+  test('the address, prefix and duration parsers never throw on arbitrary strings', async () => {
+    await fc.assert(
       fc.property(fc.string(), (text) => void [parseAddress(text), parsePrefix(text, true), parseDuration(text)]),
     );
   });
@@ -106,8 +106,8 @@ test.each([
   expect(parseDuration(text)).toBe(expected);
 });
 
-test('a formatted duration parses back to the same value', () => {
-  fc.assert(
+test('a formatted duration parses back to the same value', async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 1, max: 100_000_000 }), (ms) => {
       expect(parseDuration(formatConfigDuration(ms))).toBe(ms);
     }),

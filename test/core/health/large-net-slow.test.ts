@@ -3,7 +3,7 @@
  * several rounds.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { buildLinkReports } from '../../../src/core/health/heartbeats/link-report.js';
 import { HEARTBEAT_LENGTH_MAX, maxPartsLength } from '../../../src/core/wire/heartbeat.js';
@@ -60,8 +60,8 @@ const sizes = fc.record({
 });
 
 describe('poll frames on a large network', () => {
-  it('a link poll frame on a large network never exceeds 1400 bytes, and ten consecutive frames report on every NIC that the sender monitors', () => {
-    fc.assert(
+  it('a link poll frame on a large network never exceeds 1400 bytes, and ten consecutive frames report on every NIC that the sender monitors', async () => {
+    await fc.assert(
       fc.property(sizes, ({ nodes, nics, nodeLength, nicLength, from }) => {
         const poll = pollOf(nodes, nics, nodeLength, nicLength);
         const named = new Set<string>();

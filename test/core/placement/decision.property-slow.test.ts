@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { decidePlacements } from '../../../src/core/placement/decision.js';
 import { TCP_CHECK, makePackage, makeSnapshot, type SnapshotSetup } from './snapshots.js';
@@ -47,8 +47,8 @@ describe('properties of placement for any cluster snapshot', () => {
     overrides: fc.record({ clusterHalted: fc.boolean(), haltedNodes: fc.subarray(['alpha', 'beta', 'gamma']) }),
   });
 
-  test('C6, C7: a package moves only after its old node can no longer serve it, and only to a node that can run it', () => {
-    fc.assert(
+  test('C6, C7: a package moves only after its old node can no longer serve it, and only to a node that can run it', async () => {
+    await fc.assert(
       fc.property(setup, (all) => {
         const snapshot = makeSnapshot(all);
         const { change } = decidePlacements(snapshot, snapshot.clusterState.orders);
@@ -73,8 +73,8 @@ describe('properties of placement for any cluster snapshot', () => {
     );
   });
 
-  test('placement converges within a bounded number of steps when nothing else changes', () => {
-    fc.assert(
+  test('placement converges within a bounded number of steps when nothing else changes', async () => {
+    await fc.assert(
       fc.property(setup, (all) => {
         const snapshot = makeSnapshot({ ...(all as SnapshotSetup), requestedNodes: {} });
         for (let round = 0; ; round++) {

@@ -3,7 +3,7 @@
  * stable.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Package } from '../../../src/config/cluster.js';
 import { checkPackageConstraints, indexPackages } from '../../../src/config/rules/package-constraints.js';
@@ -135,8 +135,8 @@ describe('placement over time', () => {
 
   const capacities = fc.dictionary(fc.constantFrom(...NODES), fc.integer({ min: 2, max: 4 }));
 
-  test('for any valid configuration, placement converges after a node fails and after it returns', () => {
-    fc.assert(
+  test('for any valid configuration, placement converges after a node fails and after it returns', async () => {
+    await fc.assert(
       fc.property(packages, capacities, fc.constantFrom(...NODES), (all, capacities, node) => {
         const simulation = new PlacementSimulation(all, { capacities });
         expect(simulation.settle(20)).toBe(true);

@@ -3,7 +3,7 @@
  * that the model kernel accepts.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { Address, NextHop, Route } from '../../../src/core/input.js';
 import { ModelKernel } from './model-kernel.js';
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { isSameNicConfig, type NicConfig } from '../../../src/core/takeover/nic-config/nic-config.js';
 
@@ -11,8 +11,8 @@ const whole: NicConfig = {
   groups: ['239.1.2.3'],
 };
 
-it('two interface configurations that differ only in their timestamp are equal', () => {
-  fc.assert(fc.property(fc.nat(), (at) => isSameNicConfig(whole, { ...structuredClone(whole), at })));
+it('two interface configurations that differ only in their timestamp are equal', async () => {
+  await fc.assert(fc.property(fc.nat(), (at) => isSameNicConfig(whole, { ...structuredClone(whole), at })));
 });
 
 it.each<[string, NicConfig]>([

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   decodeProbeRequest,
@@ -37,8 +37,8 @@ describe('probe requests and probe results', () => {
     );
   });
 
-  it('any probe request or result fits in a heartbeat part and is unchanged by encoding and decoding', () => {
-    fc.assert(
+  it('any probe request or result fits in a heartbeat part and is unchanged by encoding and decoding', async () => {
+    await fc.assert(
       fc.property(inquiry, probeResult, (asked, seen) => {
         expect(decodeProbeRequest(encodeProbeRequest(asked))).toEqual(asked);
         expect(decodeProbeResult(encodeProbeResult(seen))).toEqual(seen);
@@ -48,8 +48,8 @@ describe('probe requests and probe results', () => {
     );
   });
 
-  it('the probe request and result decoders never throw on random bytes, and what they accept re-encodes to the same bytes', () => {
-    fc.assert(
+  it('the probe request and result decoders never throw on random bytes, and what they accept re-encodes to the same bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: PART_MAX_BYTES }), (bytes) => {
         const asked = decodeProbeRequest(bytes);
         if (asked !== null) expect(hex(encodeProbeRequest(asked))).toBe(hex(bytes));
@@ -59,8 +59,8 @@ describe('probe requests and probe results', () => {
     );
   });
 
-  it('a probe request is rejected if it has an extra or missing byte, too many MACs, or an unknown address family', () => {
-    fc.assert(
+  it('a probe request is rejected if it has an extra or missing byte, too many MACs, or an unknown address family', async () => {
+    await fc.assert(
       fc.property(inquiry, (asked) => {
         const bytes = encodeProbeRequest(asked);
         expect(decodeProbeRequest(bytes.subarray(0, -1))).toBeNull();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ArpPacket } from '../../../src/core/wire/arp.js';
 import { formatIp, solicitedNodeAddress } from '../../../src/core/wire/ip.js';
 import { readMac } from '../../../src/core/wire/mac.js';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import * as arp from '../../../src/core/wire/arp.js';
 import { decodeEthernet, encodeEthernet, ethernetLength, type EthernetFrame } from '../../../src/core/wire/ethernet.js';
@@ -31,14 +31,14 @@ describe('Ethernet', () => {
     expect(decodeEthernet(bytes)).toBe(reason);
   });
 
-  test('any Ethernet frame is unchanged by encoding and decoding', () => {
+  test('any Ethernet frame is unchanged by encoding and decoding', async () => {
     const any = fc.record({
       destination: arbitrary.anyMac,
       source: arbitrary.unicastMac,
       etherType: fc.integer({ min: 0x600, max: 0xffff }),
       payload: fc.uint8Array({ maxLength: 64 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(any, (frame) => {
         expect(decodeEthernet(encodeEthernet(frame))).toEqual(frame);
       }),
@@ -131,8 +131,8 @@ describe('ARP, RFC 826', () => {
     expect(decodeArpFrame(bytes)).toBe(reason);
   });
 
-  test('any ARP packet is unchanged by encoding and decoding', () => {
-    fc.assert(
+  test('any ARP packet is unchanged by encoding and decoding', async () => {
+    await fc.assert(
       fc.property(arbitrary.arp, (packet) => {
         const bytes = arp.encodeArp(packet);
         expect(bytes.length).toBe(arp.ARP_LENGTH);

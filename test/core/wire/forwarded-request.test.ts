@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { OperatorAnswer, ClusterRequest } from '../../../src/core/request.js';
 import {
@@ -96,8 +96,8 @@ describe('responses to forwarded requests', () => {
     });
   });
 
-  test('a response with any text is truncated to fit in a heartbeat part and can still be decoded', () => {
-    fc.assert(
+  test('a response with any text is truncated to fit in a heartbeat part and can still be decoded', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary', maxLength: 3000 }), fc.boolean(), (said, ok) => {
         const answer: OperatorAnswer = ok
           ? { ok, text: said, data: said }
@@ -120,8 +120,8 @@ describe('responses to forwarded requests', () => {
     expect(decodeForwardedResponse(bytes(written))).toBeNull(),
   );
 
-  test('the decoders of forwarded requests and their responses never throw on random bytes', () => {
-    fc.assert(
+  test('the decoders of forwarded requests and their responses never throw on random bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 1200 }), (any) => {
         decodeForwardedRequest(any);
         decodeForwardedResponse(any);

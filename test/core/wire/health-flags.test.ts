@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeHealthFlags, encodeHealthFlags, NO_HEALTH_FLAGS } from '../../../src/core/wire/health-flags.js';
 import { PART_KIND } from '../../../src/core/wire/part.js';
@@ -8,10 +8,12 @@ it('a healthy node sends no health flags', () => {
   expect(decodeHealthFlags([])).toBe(NO_HEALTH_FLAGS);
 });
 
-it('health flags are encoded to the expected bytes and decoded back', () => {
+it('health flags are encoded to the expected bytes and decoded back', async () => {
   expect(encodeHealthFlags({ cannotStore: true, losesLease: false })[0]).toEqual({ kind: 23, bytes: Uint8Array.of(1) });
   const healthFlags = fc.record({ cannotStore: fc.boolean(), losesLease: fc.boolean() });
-  fc.assert(fc.property(healthFlags, (each) => void expect(decodeHealthFlags(encodeHealthFlags(each))).toEqual(each)));
+  await fc.assert(
+    fc.property(healthFlags, (each) => void expect(decodeHealthFlags(encodeHealthFlags(each))).toEqual(each)),
+  );
 });
 
 it('unknown readiness tests and extra bytes from a later version are ignored', () => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createCipher } from '../../../drivers/cipher.js';
 import type { HealthReason, NicHealth } from '../../../src/core/status.js';
@@ -158,12 +158,14 @@ describe('the heartbeat wire format', () => {
     parts: fc.array(fc.record({ kind: fc.nat(255), bytes: fc.uint8Array({ maxLength: 40 }) }), { maxLength: 20 }),
   });
 
-  it('any heartbeat is unchanged by encoding and decoding', () => {
-    fc.assert(fc.property(arbitrary, (any) => void expect(decodeHeartbeatBody(encodeHeartbeatBody(any))).toEqual(any)));
+  it('any heartbeat is unchanged by encoding and decoding', async () => {
+    await fc.assert(
+      fc.property(arbitrary, (any) => void expect(decodeHeartbeatBody(encodeHeartbeatBody(any))).toEqual(any)),
+    );
   });
 
-  it('the heartbeat decoder never throws on random plaintext, and what it accepts re-encodes to the same bytes', () => {
-    fc.assert(
+  it('the heartbeat decoder never throws on random plaintext, and what it accepts re-encodes to the same bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 38, maxLength: 90 }), (bytes) => {
         const read = decodeHeartbeatBody(bytes);
         if (read === null) return;

@@ -1,5 +1,5 @@
 import { isIP } from 'node:net';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   formatIp,
@@ -74,8 +74,8 @@ test.each([
   expect(parseIp(text)).toBeNull();
 });
 
-test('any IPv6 address is formatted canonically and parsed back to the same bytes', () => {
-  fc.assert(
+test('any IPv6 address is formatted canonically and parsed back to the same bytes', async () => {
+  await fc.assert(
     fc.property(ipv6Bytes, (bytes) => {
       const text = formatIp(bytes);
       expect(isIP(text)).toBe(6);
@@ -86,14 +86,14 @@ test('any IPv6 address is formatted canonically and parsed back to the same byte
   );
 });
 
-test("the IP parser accepts exactly the strings that Node's `isIP` accepts", () => {
+test("the IP parser accepts exactly the strings that Node's `isIP` accepts", async () => {
   const pieces = fc.array(
     fc.constantFrom('0', '1', 'fd77', 'ffff', ':', ':', '::', '.', '1.2.3.4', '255', '256', 'g'),
     {
       maxLength: 17,
     },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(
       pieces.map((list) => list.join('')),
       (text) => {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   encodeKeyReport,
@@ -24,8 +24,8 @@ describe('the key status in heartbeats', () => {
     expect(decodeKeyReport([part], 'ffeeddcc')).toEqual({ sealedWith: 'ffeeddcc', known, settled });
   });
 
-  it('any key status is unchanged by encoding and decoding', () => {
-    fc.assert(
+  it('any key status is unchanged by encoding and decoding', async () => {
+    await fc.assert(
       fc.property(fc.array(key, { maxLength: 4 }), fc.boolean(), key, (known, settled, sealedWith) => {
         expect(decodeKeyReport([encodeKeyReport({ known, settled })], sealedWith)).toEqual({
           sealedWith,
@@ -46,8 +46,8 @@ describe('the key status in heartbeats', () => {
     expect(decodeKeyReport(parts, 'ffeeddcc')).toEqual({ sealedWith: 'ffeeddcc', known: ['ffeeddcc'], settled: false });
   });
 
-  it('the key status decoder never throws on random bytes', () => {
-    fc.assert(
+  it('the key status decoder never throws on random bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 64 }), key, (bytes, sealedWith) => {
         for (const id of decodeKeyReport([{ kind: KEY_REPORT_PART_KIND, bytes }], sealedWith).known) {
           expect(id).toMatch(/^[0-9a-f]{8}$/);

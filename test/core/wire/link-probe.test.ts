@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import {
   decodeLinkProbeFrame,
@@ -86,11 +86,11 @@ test('a truncated shared row is malformed, unless it lacks exactly the optional 
   expect(accepted).toEqual([bytes.length - 4 * REPORT_ENTRIES_MAX]);
 });
 
-test('a shared row with an unknown state is malformed, and arbitrary bytes cause no exception', () => {
+test('a shared row with an unknown state is malformed, and arbitrary bytes cause no exception', async () => {
   const { bytes } = encodeSharedRowPart(ROW);
   const firstStateAt = 5 + 4 + 1 + 8 + 1 + 2;
   expect(decodeSharedRowPart(bytes.with(firstStateAt, 200))).toBeNull();
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 400 }), (random) => {
       expect(() => decodeSharedRowPart(random)).not.toThrow();
     }),
@@ -120,9 +120,9 @@ test('the lossy networks decode to themselves, and a truncated list is refused',
   expect([decodeLossyNets(bytes), decodeLossyNets(bytes.subarray(0, 7))]).toEqual([entries, null]);
 });
 
-test('random bytes never make a decoder throw', () => {
+test('random bytes never make a decoder throw', async () => {
   const decodeBoth = (bytes: Uint8Array) => void [decodeLinkProbePart(bytes), decodeLossyNets(bytes)];
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => void expect(() => decodeBoth(bytes)).not.toThrow()),
     { seed: SEED },
   );

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { decodeLldp } from '../../../src/core/wire/lldp.js';
 import { formatPort } from '../../../src/render/text/link-words.js';
@@ -89,14 +89,14 @@ it.each<[string, Uint8Array]>([
   expect(decodeLldp(frame)).toBeNull();
 });
 
-it('any frame is either rejected or decoded to short printable text', () => {
+it('any frame is either rejected or decoded to short printable text', async () => {
   const bytes = fc.oneof(fc.array(fc.nat(255), { maxLength: 300, size: 'max' }), fc.array(fc.nat(255)));
   const tlv = (type: fc.Arbitrary<number>): fc.Arbitrary<TestTlv> =>
     fc.tuple(type, fc.nat(8), bytes).map(([kind, subtype, value]): TestTlv => [kind, subtype, ...value]);
   const mandatory = fc.tuple(...[1, 2, 3].map((type) => tlv(fc.constant(type))));
   const damage = fc.array(fc.tuple(fc.nat(), fc.nat(255)), { maxLength: 2 });
   const outcomes = { rejected: 0, decoded: 0 };
-  fc.assert(
+  await fc.assert(
     fc.property(mandatory, fc.array(tlv(fc.nat(8)), { maxLength: 4 }), damage, (first, more, changes) => {
       const frame = lldpFrame([...first, ...more]);
       for (const [at, byte] of changes) frame[at % frame.length] = byte;

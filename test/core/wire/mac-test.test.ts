@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { decodeMacTest, encodeMacTest, MAX_MACS_PER_TEST_MESSAGE } from '../../../src/core/wire/mac-test.js';
 import { parseMac, derivePlaceholderMac } from '../../../src/core/wire/mac.js';
@@ -15,12 +15,12 @@ describe('the MAC test message', () => {
     expect(decodeMacTest(encodeMacTest(trial))).toEqual(trial);
   });
 
-  it('any MAC test message is unchanged by encoding and decoding', () => {
+  it('any MAC test message is unchanged by encoding and decoding', async () => {
     const trial = fc.record({
       token: fc.nat(2 ** 31 - 1),
       macs: fc.array(mac, { maxLength: MAX_MACS_PER_TEST_MESSAGE }),
     });
-    fc.assert(fc.property(trial, (each) => void expect(decodeMacTest(encodeMacTest(each))).toEqual(each)));
+    await fc.assert(fc.property(trial, (each) => void expect(decodeMacTest(encodeMacTest(each))).toEqual(each)));
   });
 
   it('a MAC test message with the wrong length or too many MACs is rejected', () => {
@@ -47,8 +47,8 @@ describe('macvlan names and spare MACs', () => {
     expect(macvlanAlias('eth0', '02:ba:73:00:00:64').startsWith(MACVLAN_ALIAS_PREFIX)).toBe(true);
   });
 
-  it('a spare MAC is deterministic, locally administered, unicast, and different from the MAC that it replaces', () => {
-    fc.assert(
+  it('a spare MAC is deterministic, locally administered, unicast, and different from the MAC that it replaces', async () => {
+    await fc.assert(
       fc.property(mac, (each) => {
         const spare = derivePlaceholderMac(each);
         const [first] = parseMac(spare) ?? [];

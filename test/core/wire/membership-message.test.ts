@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
   decodeHeartbeatHeader,
@@ -143,8 +143,8 @@ describe('consensus messages', () => {
     );
   });
 
-  test('any consensus message fits in one heartbeat part and is unchanged by encoding and decoding', () => {
-    fc.assert(
+  test('any consensus message fits in one heartbeat part and is unchanged by encoding and decoding', async () => {
+    await fc.assert(
       fc.property(message, (said) => {
         const part = encodeMembershipMessage(said, PACKAGES);
         expect(part.bytes.length).toBeLessThanOrEqual(PART_MAX_BYTES);
@@ -153,8 +153,8 @@ describe('consensus messages', () => {
     );
   });
 
-  test('encoding a lease grant rounds its duration down, never up', () => {
-    fc.assert(
+  test('encoding a lease grant rounds its duration down, never up', async () => {
+    await fc.assert(
       fc.property(fc.double({ min: 0, max: 1e6, noNaN: true }), (durationMs) => {
         const blank = { term: 0, revision: 0 };
         const grant: MembershipMessage = {
@@ -172,8 +172,8 @@ describe('consensus messages', () => {
     );
   });
 
-  test('the consensus message decoder never throws on random bytes, and any message that it accepts can be re-encoded', () => {
-    fc.assert(
+  test('the consensus message decoder never throws on random bytes, and any message that it accepts can be re-encoded', async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 16, max: 23 }), fc.uint8Array({ maxLength: 200 }), (kind, bytes) => {
         const read = decodeMembershipMessage({ kind, bytes }, PACKAGES);
         if (read !== null) {
@@ -184,8 +184,8 @@ describe('consensus messages', () => {
     );
   });
 
-  test('a fixed-length consensus message with one byte missing or added is rejected', () => {
-    fc.assert(
+  test('a fixed-length consensus message with one byte missing or added is rejected', async () => {
+    await fc.assert(
       fc.property(message, (said) => {
         const { kind, bytes } = encodeMembershipMessage(said, PACKAGES);
         const takesText =
@@ -226,8 +226,8 @@ describe('the heartbeat header', () => {
       .map((jobs) => Object.fromEntries(jobs.map((each, i) => [PACKAGES[i]!, each]))),
   });
 
-  test('any heartbeat header is unchanged by encoding and decoding', () => {
-    fc.assert(
+  test('any heartbeat header is unchanged by encoding and decoding', async () => {
+    await fc.assert(
       fc.property(header, (said) => {
         expect(decodeHeartbeatHeader(encodeHeartbeatHeader(said, PACKAGES), PACKAGES)).toEqual(said);
       }),
@@ -268,8 +268,8 @@ describe('the heartbeat header', () => {
     expect(read!.jobs['p799']).toEqual({ state: 'running', epoch: null, held: true });
   });
 
-  test('the heartbeat header decoder never throws on random bytes', () => {
-    fc.assert(
+  test('the heartbeat header decoder never throws on random bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 120 }), (bytes) => {
         decodeHeartbeatHeader({ kind: 16, bytes }, PACKAGES);
       }),

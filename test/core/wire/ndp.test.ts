@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { checksum, checksumV6 } from '../../../src/core/wire/checksum.js';
 import { decodeEthernet, type EthernetFrame } from '../../../src/core/wire/ethernet.js';
@@ -34,8 +34,8 @@ describe('the Internet checksum, RFC 1071', () => {
     expect(checksum(bytesFromHex('01 02 03'))).toBe(checksum(bytesFromHex('01 02 03 00')));
   });
 
-  test('the Internet checksum over data followed by its own checksum is zero', () => {
-    fc.assert(
+  test('the Internet checksum over data followed by its own checksum is zero', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 40 }), (bytes) => {
         const even = bytes.length % 2 === 0 ? bytes : Uint8Array.of(...bytes, 0);
         const sum = checksum(even);
@@ -179,8 +179,8 @@ describe('neighbor discovery, RFC 4861', () => {
     expect(decodeNdpFrame(bytes)).toBe(reason);
   });
 
-  test('any neighbor discovery message is unchanged by encoding and decoding', () => {
-    fc.assert(
+  test('any neighbor discovery message is unchanged by encoding and decoding', async () => {
+    await fc.assert(
       fc.property(arbitrary.ndp, (message) => {
         const bytes = ndp.encodeNdp(message);
         expect(bytes.length).toBe(ndp.ndpLength(message));

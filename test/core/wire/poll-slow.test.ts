@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { PollFrame } from '../../../src/core/wire/poll-content.js';
 import {
@@ -123,8 +123,8 @@ describe('the poll frame', () => {
       return fc.record({ rows: fc.array(row, { maxLength: 4 }) }).map((rest) => ({ ...head, ...rest }));
     });
 
-  it('any poll frame is unchanged by encoding and decoding', () => {
-    fc.assert(
+  it('any poll frame is unchanged by encoding and decoding', async () => {
+    await fc.assert(
       fc.property(frames, (poll) => {
         const back = decode(encode(poll));
         expect(typeof back).toBe('object');
@@ -201,9 +201,9 @@ describe('the poll frame', () => {
     expect(both.keys.sealedWith).toBe('01abcdef');
   });
 
-  it('a poll frame with any changed byte before the padding is rejected without an exception', () => {
+  it('a poll frame with any changed byte before the padding is rejected without an exception', async () => {
     const good = encode(plain);
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(fc.nat(good.length - 1), fc.integer({ min: 1, max: 255 })), { minLength: 1, maxLength: 4 }),
         (changes) => {
@@ -217,8 +217,8 @@ describe('the poll frame', () => {
     );
   });
 
-  it('the poll frame decoder never throws on random content with a valid authentication tag', () => {
-    fc.assert(
+  it('the poll frame decoder never throws on random content with a valid authentication tag', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ minLength: 45, maxLength: 200 }), (noise) => {
         const bytes = new Uint8Array(14 + 10 + noise.length + 16);
         bytes.set(encode(plain).subarray(0, 24));

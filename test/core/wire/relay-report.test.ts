@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { PART_MAX_BYTES } from '../../../src/core/wire/part.js';
 import { decodeRelayReport, encodeRelayReport, type RelayReport } from '../../../src/core/wire/relay-report.js';
@@ -47,6 +47,6 @@ test.each([
   expect(decodeRelayReport(bytesOf({ ...REPORT, ...change }))).toBeNull();
 });
 
-test('arbitrary JSON is rejected without an exception', () => {
-  fc.assert(fc.property(fc.jsonValue(), (value) => decodeRelayReport(bytesOf(value)) === null));
+test('arbitrary JSON is rejected without an exception', async () => {
+  await fc.assert(fc.property(fc.jsonValue(), (value) => decodeRelayReport(bytesOf(value)) === null));
 });

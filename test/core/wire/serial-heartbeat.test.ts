@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createCipher } from '../../../drivers/cipher.js';
 import type { Heartbeat } from '../../../src/core/wire/heartbeat.js';
@@ -55,7 +55,7 @@ describe('the short heartbeat format for serial lines', () => {
     }
   });
 
-  it('any short heartbeat is preserved by encoding and decoding', () => {
+  it('any short heartbeat is preserved by encoding and decoding', async () => {
     const digits = fc.integer({ min: 1, max: 0xffff }).map((n) => n.toString(16).padStart(16, '0'));
     const any = fc.record({
       digest: fc.constant(beat.digest),
@@ -70,7 +70,7 @@ describe('the short heartbeat format for serial lines', () => {
       ),
       parts: fc.array(fc.record({ kind: fc.nat(255), bytes: fc.uint8Array({ maxLength: 300 }) }), { maxLength: 3 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(any, (it) => {
         const plain = decryptSerialHeartbeat(seal(it), serialKeyDerivationInfo(channel), cipher, KEY_ID)!;
         const read = decodeSerialHeartbeat(plain)!;
@@ -82,8 +82,8 @@ describe('the short heartbeat format for serial lines', () => {
     );
   });
 
-  it('the short heartbeat decoder rejects random bytes without an exception', () => {
-    fc.assert(
+  it('the short heartbeat decoder rejects random bytes without an exception', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
         decodeSerialHeartbeat(bytes);
         if (validateSerialHeartbeat(bytes) === null) {

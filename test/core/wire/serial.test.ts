@@ -1,5 +1,5 @@
 import { crc32 as zlibCrc } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   crc32,
@@ -31,13 +31,13 @@ describe('frames on a serial line', () => {
     expect(new SerialReader().read(bytesOf(frame)).map(hex)).toEqual([hex(bytesOf(plain))]);
   });
 
-  it('the serial frame checksum is the CRC-32 of IEEE 802.3', () => {
+  it('the serial frame checksum is the CRC-32 of IEEE 802.3', async () => {
     expect(crc32(Buffer.from('123456789'))).toBe(0xcbf43926);
-    if (zlibCrc as unknown) fc.assert(fc.property(payload, (bytes) => crc32(bytes) === zlibCrc(bytes)));
+    if (zlibCrc as unknown) await fc.assert(fc.property(payload, (bytes) => crc32(bytes) === zlibCrc(bytes)));
   });
 
-  it('serial frames contain zero bytes only as delimiters, and are decoded correctly from chunks of any size', () => {
-    fc.assert(
+  it('serial frames contain zero bytes only as delimiters, and are decoded correctly from chunks of any size', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.oneof(payload, awkward), { maxLength: 4 }),
         fc.integer({ min: 1, max: 40 }),
@@ -87,8 +87,8 @@ describe('frames on a serial line', () => {
     return Uint8Array.from(bytes);
   };
 
-  it('the serial reader resynchronizes after any corruption, never throws, and accepts only frames that were sent', () => {
-    fc.assert(
+  it('the serial reader resynchronizes after any corruption, never throws, and accepts only frames that were sent', async () => {
+    await fc.assert(
       fc.property(
         fc.array(payload, { minLength: 1, maxLength: 4 }),
         fc.array(corruption, { minLength: 1, maxLength: 4 }),
@@ -107,8 +107,8 @@ describe('frames on a serial line', () => {
     );
   });
 
-  it('the serial reader accepts no frame from random noise', () => {
-    fc.assert(
+  it('the serial reader accepts no frame from random noise', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 3000 }), (noise) => {
         expect(new SerialReader().read(noise)).toEqual([]);
       }),

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { PART_MAX_BYTES } from '../../../src/core/wire/part.js';
 import { decodeRevisionReport, encodeRevisionReport } from '../../../src/core/wire/revision-report.js';
@@ -34,14 +34,14 @@ test('a configuration transfer payload is split into chunks that reassemble in o
   expect(encodeConfigChunk(ID, parcel, 2)).toBeNull();
 });
 
-test('a configuration validation result always fits in a heartbeat part and keeps at least its first problem', () => {
+test('a configuration validation result always fits in a heartbeat part and keeps at least its first problem', async () => {
   const texts = fc.array(fc.string({ unit: 'binary', minLength: 1, maxLength: 2000, size: 'max' }), { maxLength: 5 });
   const fits = fc.property(texts, texts, (problems, warnings) => {
     const part = encodeTransferMessage({ says: 'verdict', token: 't', problems, warnings });
     expect(part.bytes.length).toBeLessThanOrEqual(PART_MAX_BYTES);
     expect((decodeTransferMessage(part) as { problems: string[] }).problems.length > 0).toBe(problems.length > 0);
   });
-  fc.assert(fits, { numRuns: 30, seed: 1 });
+  await fc.assert(fits, { numRuns: 30, seed: 1 });
 });
 
 test.each([

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createCipher } from '../../../drivers/cipher.js';
 import { createFrameHmac } from '../../../drivers/frame-hmac.js';
@@ -53,9 +53,9 @@ describe('the datagram of a connection list', () => {
     ]);
   });
 
-  it('carries any page unchanged', () => {
+  it('carries any page unchanged', async () => {
     const place = fc.record({ isFinal: fc.boolean(), index: fc.nat(PAGES_MAX - 1) });
-    fc.assert(
+    await fc.assert(
       fc.property(place, fc.array(anyKey, { maxLength: 29 }), ({ isFinal, index }, keys) => {
         const page = { package: 'web', isFinal, index, count: index + 1, entries: encodeEntries(keys) };
         expect(open(seal(page))).toEqual({ message: page, sequence: 7 });
@@ -99,10 +99,10 @@ describe('the datagram of a connection list', () => {
     expect(open(seal({ ...PAGE, ...change }))).toBe('connections-malformed');
   });
 
-  it('yields a reason or whole connections for any authentic content', () => {
+  it('yields a reason or whole connections for any authentic content', async () => {
     const header = seal(PAGE).subarray(0, 10);
     const start = fc.constantFrom([], [0, 0, 0, 0, 1], [0, 0, 0, 0, 1, 0], [0, 0, 0, 0, 1, 0, 12]);
-    fc.assert(
+    await fc.assert(
       fc.property(start, fc.uint8Array({ maxLength: 14, size: 'max' }), (first, rest) => {
         const plain = Uint8Array.from([...first, ...rest]);
         const opened = open(Buffer.concat([header, cipher.seal(CHANNEL, 7, plain, header, NEW)]));

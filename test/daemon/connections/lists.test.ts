@@ -1,6 +1,6 @@
 /** Tests the sender's and the receiver's side of a connection list together. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   decodeEntries,
@@ -58,10 +58,10 @@ describe('a shared list', () => {
     expect([list.size, list.see(nthKey(1), false)]).toEqual([SHARED_CONNECTIONS_MAX, 'refused']);
   });
 
-  it('reaches the receiver completely after any changes, losses and reordering', () => {
+  it('reaches the receiver completely after any changes, losses and reordering', async () => {
     const pool = manyKeys(150).flatMap((key, i) => [key, nthKey(i, 'fd77::100')]);
     const round = fc.record({ keys: fc.subarray(pool), lost: fc.nat(255), isLate: fc.boolean() });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(round, { maxLength: 6 }), fc.subarray(pool, { minLength: 1 }), (rounds, last) => {
         const [list, received] = [new PagedList('web', false), new ReceivedLists()];
         const late: [ListPage, number][] = [];

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseControlLine, parseControlRequest } from '../../../src/daemon/control/control-request.js';
 
@@ -83,16 +83,16 @@ test('the long text of a health report is shortened', () => {
   expect(parseControlLine(JSON.stringify(report(100_000)))).toEqual(report(4096));
 });
 
-test('the content of a string never counts as structure', () => {
+test('the content of a string never counts as structure', async () => {
   const piece = fc.array(fc.constantFrom(...'"\\[{}]\n\u2028é '));
   const property = fc.property(piece, fc.nat(3000), (characters, times) => {
     const request = { id: 1, ask: 'file', does: 'plan', text: characters.join('').repeat(times), pass: '['.repeat(40) };
     expect(parseControlLine(JSON.stringify(request))).toEqual(request);
   });
-  fc.assert(property, { seed: 1 });
+  await fc.assert(property, { seed: 1 });
 });
 
-test('a damaged request is either accepted as it is, or refused with a short message', () => {
+test('a damaged request is either accepted as it is, or refused with a short message', async () => {
   const lock = order({ ask: 'link-lock', nic: 'eth1', owner: 'ann', reason: 'cable', forMs: 5 });
   const valid = fc.constantFrom(...[lock, moves(5), note({ evidence: {} })].map((request) => JSON.stringify(request)));
   const property = fc.property(valid, fc.nat(30), fc.oneof(fc.json(), fc.string()), (original, at, inserted) => {
@@ -103,5 +103,5 @@ test('a damaged request is either accepted as it is, or refused with a short mes
     if ('error' in result) expect(result.error.length).toBeLessThan(500);
     else expect(result).toEqual(JSON.parse(tokens.join('')));
   });
-  fc.assert(property, { seed: 2, numRuns: 2000 });
+  await fc.assert(property, { seed: 2, numRuns: 2000 });
 });

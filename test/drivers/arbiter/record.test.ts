@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   parseArbiterRecord,
@@ -45,9 +45,9 @@ describe('the arbiter record', () => {
     expect(parseArbiterRecord(JSON.stringify(value) ?? '')).toBeNull();
   });
 
-  it('the arbiter record parser returns null for truncated or arbitrary text and never throws', () => {
+  it('the arbiter record parser returns null for truncated or arbitrary text and never throws', async () => {
     const text = serializeArbiterRecord(sampleArbiterRecord(1), AT);
     for (let length = 0; length < text.length; length++) expect(parseArbiterRecord(text.slice(0, length))).toBeNull();
-    fc.assert(fc.property(fc.oneof(fc.string(), fc.json()), (any) => parseArbiterRecord(any) === null));
+    await fc.assert(fc.property(fc.oneof(fc.string(), fc.json()), (any) => parseArbiterRecord(any) === null));
   });
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { clientRules } from '../../../drivers/linux/clients/rules.js';
 import { hookChains, resembles } from '../../../drivers/linux/gate/hook-rules.js';
@@ -21,14 +21,19 @@ function matches(rule: Rule, address: Buffer): boolean {
 }
 
 describe("the rules at the gate's hooks", () => {
-  it.each([field.source4, field.source6])('G1: no virtual IP of $length bytes fails the quick comparison', (source) => {
-    const address = fc.uint8Array({ minLength: source.length, maxLength: source.length }).map((it) => Buffer.from(it));
-    fc.assert(
-      fc.property(fc.array(address, { minLength: 1, maxLength: 8 }), (keys) =>
-        keys.every((key) => matches(resembles(source, keys), key)),
-      ),
-    );
-  });
+  it.each([field.source4, field.source6])(
+    'G1: no virtual IP of $length bytes fails the quick comparison',
+    async (source) => {
+      const address = fc
+        .uint8Array({ minLength: source.length, maxLength: source.length })
+        .map((it) => Buffer.from(it));
+      await fc.assert(
+        fc.property(fc.array(address, { minLength: 1, maxLength: 8 }), (keys) =>
+          keys.every((key) => matches(resembles(source, keys), key)),
+        ),
+      );
+    },
+  );
 
   it("a node's own address in the same subnet fails that comparison", () => {
     const host = (last: number): Buffer => Buffer.of(192, 168, 0, last);

@@ -1,11 +1,11 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { Clock } from '../../../drivers/simulator/clock.js';
 import { Random } from '../../../drivers/simulator/random.js';
 
 describe('the simulated clock', () => {
-  test('the simulated clock runs events in time order, and simultaneous events in the order in which they were scheduled', () => {
-    fc.assert(
+  test('the simulated clock runs events in time order, and simultaneous events in the order in which they were scheduled', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.integer({ min: 0, max: 20 }), { maxLength: 60 }), (times) => {
         const clock = new Clock();
         const ran: [number, number][] = [];
@@ -50,10 +50,10 @@ test('an event scheduled with zero delay runs after all events that are already 
 describe('the seeded random generator', () => {
   const draw = (random: Random): number[] => Array.from({ length: 5 }, () => random.unit());
 
-  test('the random generator gives the same numbers for the same seed and different ones for another seed, all in [0, 1)', () => {
+  test('the random generator gives the same numbers for the same seed and different ones for another seed, all in [0, 1)', async () => {
     expect(draw(new Random(7))).toEqual(draw(new Random(7)));
     expect(draw(new Random(7))).not.toEqual(draw(new Random(8)));
-    fc.assert(fc.property(fc.integer(), (seed) => draw(new Random(seed)).every((x) => x >= 0 && x < 1)));
+    await fc.assert(fc.property(fc.integer(), (seed) => draw(new Random(seed)).every((x) => x >= 0 && x < 1)));
   });
 
   test('a named random stream depends only on the seed and its name, not on numbers generated elsewhere', () => {

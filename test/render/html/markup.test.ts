@@ -1,6 +1,6 @@
 /** Checks that untrusted text remains plain text wherever it is inserted. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { escapeText, markup, trustedMarkup } from '../../../src/render/html/markup.js';
 
@@ -27,8 +27,8 @@ describe('markup', () => {
     );
   });
 
-  it('escaped text never contains an angle bracket, a quote or a bare ampersand', () => {
-    fc.assert(
+  it('escaped text never contains an angle bracket, a quote or a bare ampersand', async () => {
+    await fc.assert(
       fc.property(fc.string({ unit: 'binary' }), (text) => {
         const escaped = escapeText(text);
         expect(escaped).not.toMatch(/[<>"']/);

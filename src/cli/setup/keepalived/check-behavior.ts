@@ -100,12 +100,10 @@ function findActiveOnlyChecks(
     const naming = scripts.filter(({ stems }) => stems.has(stem));
     const isNamed = naming.length > 0;
     const testing = isNamed ? naming : scripts.filter(({ text }) => onActive.has(stem) && mayTest(text, command));
-    return (
-      testing
-        // keepalived runs notify_master only once the required checks pass, so their service must run without it.
-        .filter(({ check }) => isStopped || (isOnlyStarted && isNamed && !check.required))
-        .map(({ nth }) => ({ node, nth, command, isNamed }))
-    );
+    return testing
+      // keepalived runs notify_master only once the required checks pass, so their service must run without it.
+      .filter(({ check }) => isStopped || (isOnlyStarted && isNamed && !check.required))
+      .map(({ nth }) => ({ node, nth, command, isNamed }));
   });
 }
 

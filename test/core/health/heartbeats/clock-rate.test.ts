@@ -1,6 +1,6 @@
 /** Tests measuring the relative rate of two clocks with messages that are delayed in transit. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Action } from '../../../../src/core/action.js';
 import type { Ms } from '../../../../src/core/base/time.js';
@@ -230,7 +230,7 @@ describe('both nodes raise an alarm when their clock rates differ by more than l
   });
 });
 
-test('no false clock rate alarm is raised under any message delay or loss while both clocks stay within the drift limit', () => {
+test('no false clock rate alarm is raised under any message delay or loss while both clocks stay within the drift limit', async () => {
   const ppm = fc.oneof(fc.constantFrom(-1000, 1000), fc.integer({ min: -1000, max: 1000 }));
   const conditions = fc.record({
     drifts: fc.array(fc.tuple(ppm, ppm), { minLength: 1, maxLength: 4 }),
@@ -246,7 +246,7 @@ test('no false clock rate alarm is raised under any message delay or loss while 
     }),
     lost: fc.subarray([0, 1, 2, 3, 4], { maxLength: 3 }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(conditions, ({ drifts, delays, shift, lost }) => {
       const pair = new Pair({
         delayMs: (at, sent) =>

@@ -1,6 +1,6 @@
 /** Tests which places the locator names for a table of paths. A NIC's name ends with its switch, as in `h1/a`. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { locateFaults } from '../../../../src/core/health/quality/locate.js';
 import type { Evidence, Path } from '../../../../src/core/health/quality/suspects.js';
@@ -130,9 +130,9 @@ test('a NIC without a link explains its paths, whatever else would', () => {
   ]);
 });
 
-test('however few paths are known, one fault is found as one, and is among the places that are named', () => {
+test('however few paths are known, one fault is found as one, and is among the places that are named', async () => {
   const faults = fc.constantFrom<[Fails, RegExp]>([at('h3'), /h3.b/], [across, /a[-<>]/], [at('/c'), /switch c/]);
-  fc.assert(
+  await fc.assert(
     fc.property(faults, fc.array(fc.boolean(), { minLength: 30, maxLength: 30 }), ([fails, truth], known) => {
       let next = 0;
       const evidence = table(CHAIN, fails, () => known[next++]!);

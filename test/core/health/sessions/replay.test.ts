@@ -1,10 +1,10 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { markReceived, emptyReplayWindow, isReplayed } from '../../../../src/core/health/sessions/replay.js';
 
-it('the replay window tracks the last 64 sequence numbers, and treats older ones and those before the first as already seen', () => {
+it('the replay window tracks the last 64 sequence numbers, and treats older ones and those before the first as already seen', async () => {
   const near = fc.array(fc.oneof(fc.integer({ min: 1, max: 300 }), fc.integer({ min: 2 ** 47, max: 2 ** 47 + 200 })));
-  fc.assert(
+  await fc.assert(
     fc.property(near, (numbers) => {
       const seen = emptyReplayWindow();
       const known = new Set<number>();

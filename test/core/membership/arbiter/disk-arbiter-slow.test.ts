@@ -4,7 +4,7 @@
  * exhaustively, and larger ones randomly.
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type {
   ArbiterDiskBlock,
@@ -219,9 +219,9 @@ describe('A7: a shared disk gives at most one vote per term', () => {
     expect(explore(begin(['alpha', 'beta'], 0), BUGGY_ORDER, 1).bad).not.toBeNull();
   });
 
-  it('no term has two winners in random interleavings of three candidates over four terms with crashes', () => {
+  it('no term has two winners in random interleavings of three candidates over four terms with crashes', async () => {
     const draw = fc.array(fc.nat({ max: 1000 }), { minLength: 20, maxLength: 120 });
-    fc.assert(
+    await fc.assert(
       fc.property(draw, (choices) => {
         const model = begin(['alpha', 'beta', 'gamma'], 3);
         for (const choice of choices) {

@@ -1,6 +1,6 @@
 /** Tests the computation of the lease duration. */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { TIMING_PROFILES } from '../../../../src/config/timing.js';
 import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../../src/core/membership/leases/lease-duration.js';
@@ -10,12 +10,12 @@ describe('lease duration', () => {
     expect(leaseMs(TIMING_PROFILES.default)).toBeCloseTo(948.05, 2);
   });
 
-  test('the lease is the longest one that is guaranteed to expire within nodeTimeout', () => {
+  test('the lease is the longest one that is guaranteed to expire within nodeTimeout', async () => {
     const times = fc.record({
       nodeTimeoutMs: fc.integer({ min: 50, max: 60_000 }),
       marginMs: fc.integer({ min: 15, max: 40 }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(times, (timing) => {
         const lease = leaseMs(timing);
         expect(safeWaitForLeaseExpiryMs(lease, timing)).toBeLessThanOrEqual(timing.nodeTimeoutMs);

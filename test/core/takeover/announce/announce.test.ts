@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import type { Action } from '../../../../src/core/action.js';
 import type { NodeEnvironment } from '../../../../src/core/environment.js';
@@ -343,8 +343,8 @@ const move: fc.Arbitrary<Move> = fc.oneof(
   fc.record({ do: fc.constant('wait' as const), ms: fc.integer({ min: 0, max: 3000 }) }),
 );
 
-test('property: only the NIC that owns an address announces it, and every burst ends', () => {
-  fc.assert(
+test('property: only the NIC that owns an address announces it, and every burst ends', async () => {
+  await fc.assert(
     fc.property(fc.array(move, { maxLength: 60 }), fc.integer({ min: 1, max: 6 }), (moves, rate) => {
       const bench = new AnnouncerBench(makeEnvironment(rate));
       /** Maps network and address to the NIC that owns the address. The sent frames are checked against this map. */
@@ -380,9 +380,9 @@ test('property: only the NIC that owns an address announces it, and every burst 
   );
 });
 
-test('property: no one-second window contains more frames than the announceRate of the network', () => {
+test('property: no one-second window contains more frames than the announceRate of the network', async () => {
   const slowMove = move.map((step) => (step.do === 'wait' ? step : { ...step, net: 'slow' }));
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(slowMove, { maxLength: 60 }), fc.integer({ min: 1, max: 6 }), (moves, rate) => {
       const bench = new AnnouncerBench(makeEnvironment(rate));
       for (const step of moves) {

@@ -6,7 +6,7 @@
  * @module-tag release
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { KernelNetworkChange } from '../../../../src/core/action.js';
 import { FloatingBench, LEASE_MS, packageWithAddresses } from './floating-bench.js';
@@ -198,8 +198,8 @@ class RandomRun {
   }
 }
 
-test('N5, G1, S9: a package is never wrongly reported as released, and no address is announced, added or allowed without a lease', () => {
-  fc.assert(
+test('N5, G1, S9: a package is never wrongly reported as released, and no address is announced, added or allowed without a lease', async () => {
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 40 }), (events) => {
       const run = new RandomRun();
       for (const each of events) run.play(each);
@@ -208,8 +208,8 @@ test('N5, G1, S9: a package is never wrongly reported as released, and no addres
   );
 });
 
-test('after all faults end, every permitted package runs and every other package is removed and reported as released', () => {
-  fc.assert(
+test('after all faults end, every permitted package runs and every other package is removed and reported as released', async () => {
+  await fc.assert(
     fc.property(fc.array(event, { maxLength: 25 }), fc.subarray(NAMES), (events, names) => {
       const run = new RandomRun();
       for (const each of events) run.play(each);

@@ -3,7 +3,7 @@
  * @module-tag release
  */
 
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { Route } from '../../../../src/core/input.js';
 import {
@@ -94,8 +94,8 @@ function comparableState(kernel: ModelKernel): unknown {
 }
 
 describe('an interface failover plan on the model kernel', () => {
-  it('a failover plan leaves the addresses only on the target, preserves the routes, and touches nothing unrelated', () => {
-    fc.assert(
+  it('a failover plan leaves the addresses only on the target, preserves the routes, and touches nothing unrelated', async () => {
+    await fc.assert(
       fc.property(randomHosts, (host) => {
         const kernel = host.kernel.copy();
         const nicConfig = read(kernel);
@@ -115,8 +115,8 @@ describe('an interface failover plan on the model kernel', () => {
     );
   });
 
-  it('a failover plan keeps the order of routes with the same key, unless another NIC has a route with that key', () => {
-    fc.assert(
+  it('a failover plan keeps the order of routes with the same key, unless another NIC has a route with that key', async () => {
+    await fc.assert(
       fc.property(randomHosts, (host) => {
         const kernel = host.kernel.copy();
         const nicConfig = read(kernel);
@@ -131,8 +131,8 @@ describe('an interface failover plan on the model kernel', () => {
     );
   });
 
-  it('planning again after a failover plan was applied yields no steps', () => {
-    fc.assert(
+  it('planning again after a failover plan was applied yields no steps', async () => {
+    await fc.assert(
       fc.property(randomHosts, (host) => {
         const kernel = host.kernel.copy();
         const nicConfig = read(kernel);
@@ -143,8 +143,8 @@ describe('an interface failover plan on the model kernel', () => {
     );
   });
 
-  it('a failover plan that is interrupted at any step and planned again reaches the same final state', () => {
-    fc.assert(
+  it('a failover plan that is interrupted at any step and planned again reaches the same final state', async () => {
+    await fc.assert(
       fc.property(randomHosts, fc.nat(60), (host, stop) => {
         const kernel = host.kernel.copy();
         const nicConfig = read(kernel);
@@ -160,8 +160,8 @@ describe('an interface failover plan on the model kernel', () => {
     );
   });
 
-  it('a failover plan that is interrupted at any step can be reversed by planning a move back', () => {
-    fc.assert(
+  it('a failover plan that is interrupted at any step can be reversed by planning a move back', async () => {
+    await fc.assert(
       fc.property(randomHosts, fc.nat(60), (host, stop) => {
         const kernel = host.kernel.copy();
         const nicConfig = read(kernel);
@@ -180,8 +180,8 @@ describe('an interface failover plan on the model kernel', () => {
     );
   });
 
-  it('a failover followed by a failback restores the original state exactly', () => {
-    fc.assert(
+  it('a failover followed by a failback restores the original state exactly', async () => {
+    await fc.assert(
       fc.property(randomHosts, (host) => {
         const kernel = host.kernel.copy();
         const nicConfig = read(kernel);
@@ -196,8 +196,8 @@ describe('an interface failover plan on the model kernel', () => {
     );
   });
 
-  it('undoing a failover plan from any step restores the original state, except for the IPv6 DAD flags', () => {
-    fc.assert(
+  it('undoing a failover plan from any step restores the original state, except for the IPv6 DAD flags', async () => {
+    await fc.assert(
       fc.property(randomHosts, fc.nat(60), (host, stop) => {
         const kernel = host.kernel.copy();
         const nicConfig = read(kernel);

@@ -4,7 +4,7 @@
  */
 
 import { createCipheriv, createHash, createHmac, hkdfSync } from 'node:crypto';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { createCipher } from '../../../../drivers/cipher.js';
 import { decrypt, encrypt, hmac, randomBytes, sha256 } from '../../../../drivers/linux/native/crypto.js';
@@ -19,8 +19,8 @@ function encryptedByNode(key: Uint8Array, nonce: Uint8Array, associated: Uint8Ar
   return hex(Buffer.concat([cipher.update(plain), cipher.final(), cipher.getAuthTag()]));
 }
 
-test("the addon's SHA-256 and HMAC match node:crypto for any key and data", () => {
-  fc.assert(
+test("the addon's SHA-256 and HMAC match node:crypto for any key and data", async () => {
+  await fc.assert(
     fc.property(fc.uint8Array({ minLength: 1, maxLength: 100, size: 'max' }), some, (key, bytes) => {
       const sums = [sha256(bytes), hmac(key, bytes), hmac(key, bytes, 16)];
       const keyed = createHmac('sha256', key).update(bytes).digest('hex');
@@ -29,8 +29,8 @@ test("the addon's SHA-256 and HMAC match node:crypto for any key and data", () =
   );
 });
 
-test('encrypted data decrypts correctly, and decryption fails if one bit of the key, nonce, associated data or ciphertext changes', () => {
-  fc.assert(
+test('encrypted data decrypts correctly, and decryption fails if one bit of the key, nonce, associated data or ciphertext changes', async () => {
+  await fc.assert(
     fc.property(exactly(32), exactly(12), some, some, fc.nat(), (key, nonce, associated, plain, bit) => {
       const sealed = encrypt(key, nonce, associated, plain);
       expect(hex(sealed)).toBe(encryptedByNode(key, nonce, associated, plain));
@@ -46,8 +46,8 @@ test('encrypted data decrypts correctly, and decryption fails if one bit of the 
   );
 });
 
-test('the encryption key of a channel is derived with HKDF', () => {
-  fc.assert(
+test('the encryption key of a channel is derived with HKDF', async () => {
+  await fc.assert(
     fc.property(exactly(32), fc.string({ unit: 'grapheme' }), some, (key, channel, plain) => {
       const derived = new Uint8Array(hkdfSync('sha256', key, 'baton', channel, 32));
       const nonce = Buffer.from('000000000000000000000102', 'hex');

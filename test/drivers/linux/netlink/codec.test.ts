@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import ip6addr from 'ip6addr';
 import { describe, expect, it } from 'vitest';
 import {
@@ -118,31 +118,31 @@ const neighbour: fc.Arbitrary<Neighbour> = family.chain((f) =>
 );
 
 describe('netlink encoding round trips', () => {
-  it('an encoded netlink address decodes to the same address', () => {
-    fc.assert(
+  it('an encoded netlink address decodes to the same address', async () => {
+    await fc.assert(
       fc.property(address, positive, (given, ifindex) => {
         expect(decodeAddress(Buffer.concat(encodeAddress(ifindex, given)))).toEqual({ ifindex, address: given });
       }),
     );
   });
-  it('an encoded netlink route decodes to the same route', () => {
-    fc.assert(
+  it('an encoded netlink route decodes to the same route', async () => {
+    await fc.assert(
       fc.property(route, (given) => {
         expect(decodeRoute(Buffer.concat(encodeRoute(given, names)), names)).toEqual(given);
       }),
       { numRuns: 500 },
     );
   });
-  it('an encoded netlink neighbor entry decodes to the same entry', () => {
-    fc.assert(
+  it('an encoded netlink neighbor entry decodes to the same entry', async () => {
+    await fc.assert(
       fc.property(neighbour, positive, (given, ifindex) => {
         expect(decodeNeighbour(Buffer.concat(encodeNeighbour(ifindex, given)))).toEqual({ ifindex, neighbour: given });
       }),
     );
   });
-  it('several netlink messages in one datagram are decoded separately and in order', () => {
+  it('several netlink messages in one datagram are decoded separately and in order', async () => {
     const bytes = fc.uint8Array({ maxLength: 40 }).map((part) => Buffer.from(part));
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(bytes, { maxLength: 5 }), (payloads) => {
         const padded = payloads.map((payload, i) => {
           const message = encodeMessage(16 + i, 5, i, [payload]);
@@ -158,8 +158,8 @@ describe('netlink encoding round trips', () => {
 
 describe('malformed netlink data', () => {
   const garbage = fc.uint8Array({ maxLength: 200 }).map((bytes) => Buffer.from(bytes));
-  it('no netlink decoder throws on random bytes', () => {
-    fc.assert(
+  it('no netlink decoder throws on random bytes', async () => {
+    await fc.assert(
       fc.property(garbage, fc.constantFrom(2, 10, 0), (bytes, family) => {
         if (bytes.length > 0) bytes[0] = family;
         for (const message of decodeMessages(bytes)) decodeNetlinkError(message);
@@ -171,8 +171,8 @@ describe('malformed netlink data', () => {
       { numRuns: 5000 },
     );
   });
-  it('the route decoder does not throw on a truncated message', () => {
-    fc.assert(
+  it('the route decoder does not throw on a truncated message', async () => {
+    await fc.assert(
       fc.property(route, fc.nat({ max: 120 }), (given, cut) => {
         decodeRoute(Buffer.concat(encodeRoute(given, names)).subarray(0, cut), names);
       }),
@@ -182,17 +182,17 @@ describe('malformed netlink data', () => {
 
 describe('text form of addresses', () => {
   const any = fc.oneof(text(4), text(6));
-  it('an IP address is unchanged by converting it to bytes and back to text', () => {
-    fc.assert(fc.property(any, (given) => ipBytesToText(ipTextToBytes(given) ?? Buffer.alloc(0)) === given));
+  it('an IP address is unchanged by converting it to bytes and back to text', async () => {
+    await fc.assert(fc.property(any, (given) => ipBytesToText(ipTextToBytes(given) ?? Buffer.alloc(0)) === given));
   });
-  it('IPv6 addresses are formatted as the ip6addr library formats them (RFC 5952)', () => {
+  it('IPv6 addresses are formatted as the ip6addr library formats them (RFC 5952)', async () => {
     const sparse = fc
       .array(fc.constantFrom(0, 0, 0, 1, 0xdb8, 0xffff), { minLength: 8, maxLength: 8 })
       .map((words) => Uint8Array.from(words.flatMap((word) => [word >> 8, word & 255])))
       // ip6addr also shortens a single zero group, contrary to section 4.2.2, and does not use the mixed IPv4 notation
       // in this mode.
       .filter((bytes) => /::/.test(ipBytesToText(bytes) ?? '') && !/\./.test(ipBytesToText(bytes) ?? ''));
-    fc.assert(
+    await fc.assert(
       fc.property(sparse, (bytes) => {
         const ours = ipBytesToText(bytes) ?? '';
         expect(ip6addr.parse(ours).toString({ format: 'v6' })).toBe(ours);

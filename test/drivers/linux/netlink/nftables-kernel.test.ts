@@ -4,7 +4,7 @@
  */
 
 import { endianness } from 'node:os';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { LeaseRenewalBatches } from '../../../../drivers/linux/gate/renewal.js';
 import { LEASE_ETHERTYPES } from '../../../../drivers/linux/gate/rule-parts.js';
@@ -228,8 +228,8 @@ describe('decoding of nftables dumps', () => {
     }
   });
 
-  it('the nftables decoders do not throw on random bytes', () => {
-    fc.assert(
+  it('the nftables decoders do not throw on random bytes', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (given) => {
         const payload = Buffer.from(given);
         decodeExpressions(payload);
@@ -241,13 +241,13 @@ describe('decoding of nftables dumps', () => {
     );
   });
 
-  it('the nftables decoders do not throw on corrupted gate messages', () => {
+  it('the nftables decoders do not throw on corrupted gate messages', async () => {
     const whole = encodeNftBatch(
       createGateTables({ floating: ['10.0.0.1', 'fd00::1'], nic: ['eth0'], probe: ['62000'] }, 6),
     ).bytes;
     const drafts = [deleteElements(INET_GATE_TABLE, 'token', [Buffer.alloc(6)])];
     expect(decodeMessages(encodeNftBatch(drafts).bytes)).toHaveLength(3);
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fc.tuple(fc.nat(whole.length - 1), fc.nat(255)), { maxLength: 8 }), (damage) => {
         const copy = Buffer.from(whole);
         for (const [at, value] of damage) copy[at] = value;

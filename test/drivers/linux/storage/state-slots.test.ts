@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   encodeNewSlotFile,
@@ -113,8 +113,8 @@ describe('the two slots of the state file', () => {
     expect(readError(decodeSlotFile(lost))).toBe('the file contains no complete record');
   });
 
-  it('P2: the state file is rejected if any single byte is changed', () => {
-    fc.assert(
+  it('P2: the state file is rejected if any single byte is changed', async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.string({ maxLength: 2000 }), { minLength: 1, maxLength: 5 }),
         fc.nat(16_383),
@@ -129,13 +129,13 @@ describe('the two slots of the state file', () => {
     );
   });
 
-  it('P1: after repeated power losses during writes, the state file holds either the last synced record or the one being written', () => {
+  it('P1: after repeated power losses during writes, the state file holds either the last synced record or the one being written', async () => {
     const write = fc.record({
       text: fc.string({ maxLength: 3000, size: 'max' }),
       // It is null if the write is synced. Otherwise it selects the sectors that are on the disk when the power fails.
       cut: fc.option(fc.array(fc.boolean(), { minLength: 1, maxLength: 8 })),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.string(), fc.array(write, { maxLength: 12 }), (first, writes) => {
         const disk = new Disk(first);
         let synced = first;
@@ -152,8 +152,8 @@ describe('the two slots of the state file', () => {
     );
   });
 
-  it('P1: the state file stays readable and writable after a write fails partway through', () => {
-    fc.assert(
+  it('P1: the state file stays readable and writable after a write fails partway through', async () => {
+    await fc.assert(
       fc.property(fc.array(fc.array(fc.boolean(), { minLength: 7, maxLength: 7 }), { maxLength: 5 }), (tries) => {
         const disk = new Disk('synced');
         for (const [i, has] of tries.entries()) {

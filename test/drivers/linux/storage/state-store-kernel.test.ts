@@ -1,7 +1,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { encodeNewSlotFile, SECTOR_BYTES } from '../../../../drivers/linux/storage/state-slots.js';
 import {
@@ -104,8 +104,8 @@ describe('the durable state record', () => {
     });
   });
 
-  it('the state record preserves any JSON value', () => {
-    fc.assert(
+  it('the state record preserves any JSON value', async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         writeFileSync(file, encodeStateFile(value));
         expect(JSON.stringify(readDurableState(folder).durable)).toBe(JSON.stringify(value));
