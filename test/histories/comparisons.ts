@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { stringify } from 'yaml';
 import { totalLength } from '../../src/simulation/downtime/downtime.js';
 import type { Contender } from './contenders.js';
+import { generateLockHistory, withCutsForLocks } from './generate-locks.js';
 import { generatePullHistory } from './generate-pulls.js';
 import { generateHistory } from './generate.js';
 import { experienceOf, type GroupExperience } from './groups/experience.js';
@@ -63,6 +64,12 @@ async function compareSites(history: History, pairing: Pairing): Promise<Finding
   };
 }
 
+/** A locked interface must cost the clients no more than one without a cable, so the reference plays that instead. */
+function compareLocks(history: History, { candidate, reference }: Pairing): Promise<Finding> {
+  const play: Contender['play'] = (locked, timingSeed) => reference.play(withCutsForLocks(locked), timingSeed);
+  return compareSites(history, { candidate, reference: { ...reference, play } });
+}
+
 async function playBoth(history: GroupHistory, { candidate, reference }: Pairing): Promise<GroupComparison> {
   return {
     history,
@@ -117,6 +124,7 @@ function family<H>(generate: (seed: number) => H, compare: (history: H, pairing:
 export const FAMILIES = {
   faults: family(generateHistory, compareSites),
   pulls: family(generatePullHistory, compareSites),
+  locks: family(generateLockHistory, compareLocks),
   groups: family(generateGroupHistory, compareGroups),
 };
 

@@ -13,21 +13,52 @@ export interface TimedFault {
   repairedMs?: Ms;
 }
 
+/** An operator's lock of an interface. If that is the primary, the operator first moves the addresses, as the manual says. */
+export interface TimedLock {
+  node: string;
+  nic: 'eth0' | 'eth1';
+  fromMs: Ms;
+  unlockedMs?: Ms;
+  /** Whether the cable is pulled instead, which leaves the node without a standby interface for that time. */
+  isCut?: true;
+}
+
 export interface History {
   seed: number;
   site: Site;
   faults: readonly TimedFault[];
+  locks?: readonly TimedLock[];
 }
 
 /** Every site serves its client by this time, so earlier downtime does not count. */
 export const START_MS: Ms = 6000;
 export const END_MS: Ms = 50_000;
 
-function stepsOf({ faults }: History): object[] {
-  const steps = faults.flatMap(({ text, fromMs, repairedMs }) => [
+const SWITCH_LEAD_MS: Ms = 500;
+
+interface TimedStep {
+  atMs: Ms;
+  step: object;
+}
+
+function stepsOfLock({ node, nic, fromMs, unlockedMs, isCut }: TimedLock): TimedStep[] {
+  const [begin, end] = isCut
+    ? [{ fault: `cut ${node}.${nic}` }, { heal: `cut ${node}.${nic}` }]
+    : [{ do: `${node}: link lock ${nic}` }, { do: `${node}: link unlock ${nic}` }];
+  const move = { do: `${node}: link switch --net lan --to eth1` };
+  return [
+    ...(nic === 'eth0' ? [{ atMs: fromMs - SWITCH_LEAD_MS, step: move }] : []),
+    { atMs: fromMs, step: begin },
+    ...(unlockedMs === undefined ? [] : [{ atMs: unlockedMs, step: end }]),
+  ];
+}
+
+function stepsOf({ faults, locks = [] }: History): object[] {
+  const steps: TimedStep[] = faults.flatMap(({ text, fromMs, repairedMs }) => [
     { atMs: fromMs, step: { fault: text } },
     ...(repairedMs === undefined ? [] : [{ atMs: repairedMs, step: { heal: text } }]),
   ]);
+  steps.push(...locks.flatMap(stepsOfLock));
   return steps.sort((a, b) => a.atMs - b.atMs).map(({ atMs, step }) => ({ at: `${atMs}ms`, ...step }));
 }
 
@@ -44,9 +75,14 @@ export function scenarioOf(history: History, timingSeed: number): object {
   };
 }
 
-export function describeFaults({ faults }: History): string {
+export function describeFaults({ faults, locks = [] }: History): string {
   const seconds = (ms: Ms): string => (ms / 1000).toFixed(1);
   const describe = ({ text, fromMs, repairedMs }: TimedFault): string =>
     `${text} at ${seconds(fromMs)} s${repairedMs === undefined ? '' : ` until ${seconds(repairedMs)} s`}`;
-  return faults.map(describe).join('; ');
+  const locking = locks.map(({ node, nic, fromMs, unlockedMs }) => ({
+    text: `lock ${node}.${nic}`,
+    fromMs,
+    ...(unlockedMs !== undefined && { repairedMs: unlockedMs }),
+  }));
+  return [...locking, ...faults].map(describe).join('; ');
 }

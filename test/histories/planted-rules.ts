@@ -56,6 +56,10 @@ export const PLANTED_RULES = {
       replace: 'ANNOUNCEMENT_WAIT_MS: Ms = 8000',
     },
   ],
+  /** A network counts as up while any of its interfaces is, even one that it may not use, so its packages stay and are down. */
+  'locked-standby-counts': [
+    { file: 'src/core/takeover/switch/stuck-nets.ts', find: 'failedNics[own.net] = net.active;', replace: 'continue;' },
+  ],
 } satisfies Record<string, Mutant['edits']>;
 
 export type PlantedRule = keyof typeof PLANTED_RULES;

@@ -18,8 +18,15 @@ const withReleases = test.skipIf(whyReleasesUnavailable());
 
 withReleases('a few histories of each family are no worse than with the last release, or than staying put', () => {
   const { status, stdout, stderr } = run('--seeds', '1..4');
-  expect(stdout + stderr).toMatch(/^Played 12 histories: /);
+  expect(stdout + stderr).toMatch(/^Played 16 histories: /);
   expect(status).toBe(0);
+});
+
+test('the judge finds the outage of a node that counts on a locked interface', () => {
+  const versions = ['--candidate', 'locked-standby-counts', '--against', 'staying-put'];
+  const { status, stdout } = run('--family', 'locks', '--seeds', '1', ...versions);
+  expect(stdout).toContain('locks, seed 1: stayed-on-worse-node,');
+  expect(status).toBe(1);
 });
 
 withReleases.each([

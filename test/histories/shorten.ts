@@ -24,6 +24,7 @@ function simplerHistories(history: History): History[] {
   const texts = new Set(history.faults.map(({ text }) => text));
   return [
     ...[...texts].map((text) => ({ ...history, faults: history.faults.filter((fault) => fault.text !== text) })),
+    ...(history.locks ?? []).map((_, i) => ({ ...history, locks: history.locks!.toSpliced(i, 1) })),
     ...plainerSites(history.site).map((site) => ({ ...history, site })),
   ];
 }

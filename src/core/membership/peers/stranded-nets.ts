@@ -1,7 +1,7 @@
 /**
  * Shares which networks are stranded: their clients are cut off although an interface works. Such a network stays on a
- * failed interface, for example because of a lock, or its virtual IPs wait for the host's network scripts. Placement
- * still counts it as up, so that neither moves a package.
+ * failed interface, for example because of a lock, or its virtual IPs wait for the host's network scripts. This only
+ * informs the status. Packages leave such a network only if it is also stuck (`health/interfaces/stuck-nets.ts`).
  */
 
 import { isDeepEqual } from '../../base/equality.js';
