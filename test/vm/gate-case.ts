@@ -1,6 +1,5 @@
 /**
- * Runs this tree's compiled kernel tests in the guest, to test the gate and the reading of kernel state on Linux 6.1,
- * which has no owner flag.
+ * Runs this tree's compiled kernel tests in the guest, to test the gate and the reading of kernel state on Linux 6.1.
  */
 
 import { assertThat, type VmCase, type VmFixture } from './case.js';

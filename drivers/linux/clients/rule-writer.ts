@@ -1,6 +1,6 @@
 /**
- * Adds the rules that count clients to the gate's table, and removes them. It uses the gate's session, which owns the
- * table, but transactions of its own, so that the gate works whether or not the kernel accepts them.
+ * Adds the rules that count clients to the gate's table, and removes them. It uses the gate's session, but
+ * transactions of its own, so that the gate works whether or not the kernel accepts them.
  */
 
 import { isDeepEqual } from '../../../src/core/base/equality.js';
@@ -60,7 +60,6 @@ export class ClientRuleWriter {
   #written: Elements | null = null;
   #layout: ClientRuleLayout = { families: [], onlyNic: undefined };
   #unlistedNics: readonly string[] = [];
-  #isEnded = false;
 
   constructor(gate: GateAccess) {
     this.#gate = gate;
@@ -85,7 +84,6 @@ export class ClientRuleWriter {
   }
 
   async write(lists: ClientLists): Promise<void> {
-    if (this.#isEnded) return;
     const { unlistedNics = [] } = lists;
     if (!isDeepEqual(unlistedNics, this.#unlistedNics)) this.forget();
     this.#unlistedNics = unlistedNics;
@@ -101,12 +99,6 @@ export class ClientRuleWriter {
     this.#written = null;
     await this.#gate.commit(messages);
     this.#written = wanted;
-  }
-
-  /** Removes the rules for good. An earlier version of batond would not adopt a table that has them. */
-  async end(): Promise<void> {
-    this.#isEnded = true;
-    await this.remove();
   }
 
   async remove(): Promise<void> {

@@ -62,8 +62,8 @@ export function drainWithoutGate({ relay, does }: DrainAction): GateInput {
 }
 
 export interface FirewallGateChannel extends ThreadPort<GateAction | DrainAction | GateConfigUpdate, GateInput> {
-  /** Prepares the tables for the daemon's exit, after the actions that were posted before. */
-  release?(): void;
+  /** A number that changes when another program has changed the nftables ruleset. It is null if that cannot be told. */
+  readonly firewallVersion?: number | null;
   /** The reason why lease renewals are nftables transactions instead of packets (rule G9), if they are. */
   readonly renewalProblem?: string | null;
   /** It is absent if there is no table in which clients could be counted. */

@@ -16,9 +16,11 @@ import { monotonicMs } from '../runtime/wake-timer.js';
 import { ConnectionDrainer } from './drain.js';
 import type { GateAction, GateConfig, GateInput, FirewallGateChannel, GateConfigUpdate } from './gate-port.js';
 import { GateTableWriter, type GatekeeperOptions } from './gatekeeper.js';
-import { NftablesChangeWatcher } from './watch.js';
+import { ForeignChangeDetector } from './watch.js';
 
-/** The tables are checked this long after another program's nftables transaction, and never more often than that. */
+/** The gate asks this often whether another program has changed the ruleset, and also after each piece of work. */
+const POLL_MS: Ms = 100;
+/** The tables are checked this long after such a change has been noticed, and never more often than that. */
 const CHECK_DELAY_MS: Ms = 5;
 /**
  * Each check is followed by an equally long pause, up to this limit, so that a busy firewall takes at most half of the
@@ -44,12 +46,7 @@ export class Gate implements FirewallGateChannel {
   #current: Work | undefined;
   #handleInput: (input: GateInput) => void = () => undefined;
   #log: (text: string) => void = () => undefined;
-  #watch: NftablesChangeWatcher | undefined;
-  /**
-   * The number of nftables transactions that the kernel has reported. If it exceeds baton's own count (`commits` of
-   * `GateTableWriter`), another program has changed something.
-   */
-  #counted = 0;
+  readonly #foreignChanges = new ForeignChangeDetector();
   #isCheckScheduled = false;
   #pauseUntil: Ms = 0;
   #realServerAddresses: readonly string[] = [];
@@ -77,6 +74,10 @@ export class Gate implements FirewallGateChannel {
     this.#keeper = new GateTableWriter(data, options);
     this.#drainer = new ConnectionDrainer(this.#keeper.relays, (work) => this.#inTurn(work));
     this.#enqueue(() => this.#establish());
+    setInterval(() => {
+      // A transaction in progress may have raised the generation before `GateTableWriter` has counted it.
+      if (this.#current === undefined) this.#checkIfOthersWrote();
+    }, POLL_MS).unref();
   }
 
   onInput(handler: (input: GateInput) => void): void {
@@ -94,6 +95,10 @@ export class Gate implements FirewallGateChannel {
     void this.#overtake();
   }
 
+  get firewallVersion(): number {
+    return this.#foreignChanges.changes;
+  }
+
   get renewalProblem(): string | null {
     return this.#keeper.packets.problem;
   }
@@ -101,27 +106,6 @@ export class Gate implements FirewallGateChannel {
   settle(done: () => void): void {
     // `done` is never called synchronously, because this call may be part of a state machine step.
     this.#enqueue(() => Promise.resolve().then(done));
-  }
-
-  release(): void {
-    this.#enqueue(async () => {
-      await this.#keeper.clientRules
-        .end()
-        .catch((error: unknown) =>
-          this.#log(`cannot remove the nftables rules that count clients: ${errorText(error)}`),
-        );
-      await this.#keeper
-        .endPacketRenewal()
-        .catch((error: unknown) =>
-          this.#log(`cannot remove the nftables rules that renew the lease: ${errorText(error)}`),
-        );
-      if (!this.#keeper.isOwner) return;
-      await this.#keeper
-        .release()
-        .catch((error: unknown) =>
-          this.#log(`cannot give up the ownership of baton's nftables tables (the gate): ${errorText(error)}`),
-        );
-    });
   }
 
   /**
@@ -242,7 +226,6 @@ export class Gate implements FirewallGateChannel {
       const tableState = await this.#keeper.establish(start);
       this.#retryMs = RETRY_MS;
       this.#lastError = '';
-      this.#watchIfNeeded();
       if (!this.#isProbeScheduled) setTimeout(() => this.#enqueue(() => this.#probeRelays()), PROBE_DELAY_MS);
       this.#isProbeScheduled = true;
       if (tableState.is === 'adopted' && tableState.leftMs > 0) {
@@ -286,28 +269,8 @@ export class Gate implements FirewallGateChannel {
     return this.#keeper.tablesExist;
   }
 
-  #watchIfNeeded(): void {
-    if (this.#keeper.isOwner) {
-      this.#watch?.close();
-      this.#watch = undefined;
-      return;
-    }
-    if (this.#watch !== undefined) return;
-    this.#counted = this.#keeper.commits;
-    this.#watch = new NftablesChangeWatcher((transactions) => {
-      this.#counted += transactions;
-      // Look for other programs' transactions only while idle, because the notification of baton's own transaction may
-      // arrive before `GateTableWriter` has counted it.
-      if (this.#current === undefined) this.#checkIfOthersWrote();
-    });
-    // The tables are checked once now, because a change between the last check and the subscription would have been
-    // missed.
-    this.#checkAfter(0);
-  }
-
   #checkIfOthersWrote(): void {
-    if (this.#counted <= this.#keeper.commits) return;
-    this.#counted = this.#keeper.commits;
+    if (!this.#foreignChanges.hasChanged(this.#keeper.commits)) return;
     this.#checkAfter(Math.max(CHECK_DELAY_MS, this.#pauseUntil - monotonicMs()));
   }
 

@@ -45,7 +45,7 @@ export interface GateInspection {
    * The tables that exist. `lacks` lists the missing sets and chains, and is null if the table has an unexpected or
    * altered one.
    */
-  tables: { table: GateTable; flags: number; owner?: number; lacks: GateTableRepairs | null }[];
+  tables: { table: GateTable; flags: number; lacks: GateTableRepairs | null }[];
   /** Descriptions of the differences, or an empty list if there are none. The elements of the sets are not compared. */
   wrong: string[];
 }

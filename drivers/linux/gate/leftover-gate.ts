@@ -9,6 +9,7 @@ import type { DrainAction } from '../../../src/core/io/relay.js';
 import { encodeNftBatch } from '../netlink/batch.js';
 import { NftablesSession } from '../netlink/nftables-session.js';
 import { deleteTable, type NftTable } from '../netlink/nftables.js';
+import { RulesetGeneration } from '../netlink/ruleset-generation.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
 import {
   drainWithoutGate,
@@ -27,6 +28,17 @@ export class LeftoverGateRemover implements FirewallGateChannel {
   #log: (text: string) => void = () => undefined;
   /** A promise that resolves when all posted actions are done. */
   #work: Promise<void> = Promise.resolve();
+  #generation: RulesetGeneration | undefined;
+
+  /** Without a gate, every transaction is another program's. */
+  get firewallVersion(): number | null {
+    try {
+      return (this.#generation ??= new RulesetGeneration()).read();
+    } catch {
+      // The kernel has no netfilter.
+      return null;
+    }
+  }
 
   post(action: GateAction | DrainAction | GateConfigUpdate): void {
     if (action.kind === 'drain-connections') queueMicrotask(() => this.#handleInput(drainWithoutGate(action)));
@@ -59,7 +71,7 @@ export class LeftoverGateRemover implements FirewallGateChannel {
   }
 }
 
-/** Deletes baton's nftables tables. The kernel refuses that while a running batond owns them. */
+/** Deletes baton's nftables tables. */
 export async function removeGateTables(): Promise<GateOutcome> {
   let session: NftablesSession | undefined;
   try {

@@ -1,35 +1,47 @@
 /**
- * Changes whether the gate's tables have an owner. batond owns them only while it runs, because nft 1.0.6 lists a table
- * whose owner has exited in a form that it cannot load, so a saved firewall would fail at boot. The kernel cannot change
- * the PERSIST flag of a table, so one transaction deletes the tables and creates them again.
+ * Takes over the tables that batond 0.12.0 leaves on Linux 6.9 or later. They have the flag PERSIST, with which nft lists
+ * a table in a form that it cannot load, so a saved firewall would fail. The kernel cannot clear that flag, so one
+ * transaction deletes the tables and creates them again, with the same addresses and lease.
  */
 
 import type { Ms } from '../../../src/core/base/time.js';
+import { randomBytes } from '../native/crypto.js';
+import { encodeNftBatch, NftTransactionError } from '../netlink/batch.js';
 import type { NftablesSession } from '../netlink/nftables-session.js';
-import { addElements, deleteTable, type NftMessage } from '../netlink/nftables.js';
+import { addElements, deleteElements, deleteTable, type NftMessage } from '../netlink/nftables.js';
 import type { GateConfigLists } from './hook-rules.js';
 import { dumpSetElements, readGateLease, tableExists } from './inspection.js';
 import { RELAY_TABLE } from './relay-rules.js';
 import { addLeases } from './renewal.js';
-import { createGateTables, GATE_TABLES } from './rules.js';
+import { createGateTables, GATE_TABLES, GATE_TOKEN_KEY_BYTES, INET_GATE_TABLE } from './rules.js';
 
-/** Only a node that serves without a lease (rules K2, O2) opens its gate for longer than this. */
-const UNLEASED_MIN_MS: Ms = 86_400_000;
 /** The sets whose elements neither come from the configuration nor expire. */
 const COPIED_SETS: readonly string[] = ['held4', 'held6', 'held_link', 'real4', 'real6', 'served'];
+const FIRST_TOKEN_MS: Ms = 20;
 
 /**
- * Returns the transaction that recreates the tables with these flags and without relays. It returns null while a lease
- * is running, because a pause before the commit would extend the lease (rule G6). Throws `NetlinkError`.
+ * Replaces the tables with copies that have no flags and no relays. A token keeps a pause from extending the lease
+ * (rules G2 to G4). The lease loses the token's lifetime twice: once for that pause, and once for the time in which the
+ * kernel creates the tables. Throws `NetlinkError`.
  */
-export async function recreateGateTables(
-  session: NftablesSession,
-  lists: GateConfigLists,
-  flags: number,
-): Promise<NftMessage[] | null> {
-  const { leftMs } = await readGateLease(session);
-  if (leftMs > 0 && (leftMs < UNLEASED_MIN_MS || leftMs === Infinity)) return null;
-  const messages = [...GATE_TABLES.map(deleteTable), ...createGateTables(lists, flags)];
+export async function recreateGateTables(session: NftablesSession, lists: GateConfigLists): Promise<void> {
+  const copy = await copyOfTables(session, lists);
+  for (let tokenMs = FIRST_TOKEN_MS; ; tokenMs *= 2) {
+    const key = randomBytes(GATE_TOKEN_KEY_BYTES);
+    await session.commit(encodeNftBatch(addElements(INET_GATE_TABLE, 'token', [{ key, timeoutMs: tokenMs }])));
+    const timeoutMs = Math.floor((await readGateLease(session)).leftMs) - 2 * tokenMs;
+    if (timeoutMs <= 0 || timeoutMs === Infinity) return session.commit(encodeNftBatch(copy));
+    const messages = [deleteElements(INET_GATE_TABLE, 'token', [key]), ...copy, ...addLeases({ timeoutMs })];
+    try {
+      return await session.commit(encodeNftBatch(messages));
+    } catch (error) {
+      if (!(error instanceof NftTransactionError && error.isOnly(0, 'ENOENT'))) throw error;
+    }
+  }
+}
+
+async function copyOfTables(session: NftablesSession, lists: GateConfigLists): Promise<NftMessage[]> {
+  const messages = [...GATE_TABLES.map(deleteTable), ...createGateTables(lists)];
   if (await tableExists(session, RELAY_TABLE)) messages.push(deleteTable(RELAY_TABLE));
   for (const table of GATE_TABLES) {
     for (const { name } of table.sets.filter((set) => COPIED_SETS.includes(set.name))) {
@@ -37,5 +49,5 @@ export async function recreateGateTables(
       messages.push(...addElements(table, name, elements));
     }
   }
-  return leftMs === 0 ? messages : [...messages, ...addLeases({ timeoutMs: Math.floor(leftMs) })];
+  return messages;
 }

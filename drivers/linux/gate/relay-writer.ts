@@ -27,8 +27,6 @@ export interface RelayKernelAccess {
   session: NftablesSession;
   /** Commits a transaction that certainly changes something, and counts it as this process's own. */
   commit: (drafts: readonly NftMessage[]) => Promise<void>;
-  /** Returns the ownership flags of baton's tables. */
-  flags: () => number;
 }
 
 interface RelayState {
@@ -165,7 +163,7 @@ export class RelayWriter {
     const hasLease = needsTable(after);
     const removal = needsTable(before) ? [deleteTable(RELAY_TABLE)] : [];
     return {
-      create: hasLease && !needsTable(before) ? createTable(RELAY_TABLE, this.#kernel.flags()) : [],
+      create: hasLease && !needsTable(before) ? createTable(RELAY_TABLE) : [],
       hasLease,
       update: [
         ...(hasLease ? changeRelayTable(RELAY_TABLE, before.contents, after.contents) : removal),
@@ -215,11 +213,8 @@ export class RelayWriter {
   async #probeWith(hasEgressHook: boolean): Promise<void> {
     this.hasEgressHook = hasEgressHook;
     const rules = changeRelayTable(PROBE_TABLE, NO_RELAYS.contents, this.#contentsOf(PROBE_RELAYS));
-    await this.#kernel.commit([...createTable(PROBE_TABLE, 0), ...rules, deleteTable(PROBE_TABLE)]);
+    await this.#kernel.commit([...createTable(PROBE_TABLE), ...rules, deleteTable(PROBE_TABLE)]);
   }
 }
 
-const createTable = (table: NftTable, flags: number): NftMessage[] => [
-  newTable(table, flags),
-  newSet(table, LEASE_SET, 1),
-];
+const createTable = (table: NftTable): NftMessage[] => [newTable(table), newSet(table, LEASE_SET, 1)];

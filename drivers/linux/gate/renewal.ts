@@ -150,10 +150,4 @@ export class LeaseRenewalBatches {
   ): NftBatch {
     return this.prepare(held, relays).fill(this.#key, remainderMs, timeoutMinMs);
   }
-
-  /** Returns a function like `act`, whose transactions begin with these messages. */
-  actAfter(messages: readonly NftMessage[]): (remainderMs: Ms) => NftBatch {
-    const form = new BatchTemplate([...messages, ...LeaseRenewalBatches.#act(RELAYS_UNCHANGED.withoutTable)]);
-    return (remainderMs) => form.fill(this.#key, remainderMs);
-  }
 }

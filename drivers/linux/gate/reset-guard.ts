@@ -1,5 +1,5 @@
 /**
- * Keeps a firewall reload from resetting the connections of a drain. Before Linux 6.9, `flush ruleset` deletes the relay
+ * Keeps a firewall reload from resetting the connections of a drain. `flush ruleset` deletes the relay
  * rules, and until batond has restored them, each node would answer the segments of the other node's connections with a
  * reset. A table that has an owner but does not persist (Linux 5.12) survives the flush. It drops the resets that
  * `inet baton` has not passed, so the clients retransmit instead.

@@ -22,7 +22,7 @@ import {
   type NetlinkMessage,
 } from './message.js';
 import { NETLINK_NETFILTER } from './nftables.js';
-import { NETLINK_REPLY_TIMEOUT_MS, asBuffer, openNetlinkSocket } from './session.js';
+import { NETLINK_REPLY_TIMEOUT_MS, openNetlinkSocket } from './session.js';
 
 const HEADER = { length: 0, sequence: 8 } as const;
 /** The send buffer is large because a table with thousands of addresses is sent as one datagram. */
@@ -43,11 +43,6 @@ export class NftablesSession {
   constructor(threadName: string) {
     setSocketBufferSize(this.#socket, 'send', SEND_BUFFER_BYTES);
     this.#requestThread = startNetlinkRequestThread(this.#socket, threadName, (answer) => this.#onReply(answer));
-  }
-
-  /** The netlink port ID by which the kernel identifies this session as a table's owner. */
-  get portId(): number {
-    return readU32(asBuffer(this.#socket.getName()), 4);
   }
 
   /**
@@ -116,10 +111,7 @@ export class NftablesSession {
     return first;
   }
 
-  /**
-   * Closes the session, which also deletes the tables that it owns, unless they have NFT_TABLE_F_PERSIST. A pending
-   * request is never answered.
-   */
+  /** Closes the session, which also deletes the tables that it owns. A pending request is never answered. */
   close(): void {
     this.#requestThread.close();
     this.#socket.close();

@@ -44,6 +44,7 @@ export const NFT_MSG_NEWSETELEM = nft(12);
 export const NFT_MSG_GETSETELEM = nft(13);
 export const NFT_MSG_DELSETELEM = nft(14);
 export const NFT_MSG_NEWGEN = nft(15);
+export const NFT_MSG_GETGEN = nft(16);
 
 export const NFT_FAMILY = { inet: 1, arp: 3, netdev: 5 } as const;
 export type NftFamily = keyof typeof NFT_FAMILY;
@@ -56,7 +57,7 @@ export const NFT_SET_TIMEOUT = 0x10;
 /** With this flag, rules may add elements to the set. */
 export const NFT_SET_EVAL = 0x20;
 
-const NFTA_TABLE = { name: 1, flags: 2, owner: 7 } as const;
+const NFTA_TABLE = { name: 1, flags: 2 } as const;
 const NFTA_CHAIN = { table: 1, name: 3, hook: 4, policy: 5, type: 7 } as const;
 const NFTA_HOOK = { number: 1, priority: 2, device: 3 } as const;
 const NFTA_RULE = { table: 1, chain: 2, expressions: 4 } as const;
@@ -151,7 +152,7 @@ const nftMessage = (type: number, table: NftTable, flags: number, parts: readonl
 });
 
 /** Returns the message that creates the table, or changes its flags if it already exists. */
-export function newTable(table: NftTable, tableFlags: number): NftMessage {
+export function newTable(table: NftTable, tableFlags = 0): NftMessage {
   const parts = [attributeString(NFTA_TABLE.name, table.name), attributeBe32(NFTA_TABLE.flags, tableFlags)];
   return nftMessage(NFT_MSG_NEWTABLE, table, NLM_F_CREATE, parts);
 }
@@ -286,14 +287,21 @@ export const encodeElementDump = (table: NftTable, set: string): Uint8Array[] =>
 const u32 = (value: Buffer | undefined): number | undefined =>
   value !== undefined && value.length >= 4 ? value.readUInt32BE(0) : undefined;
 
+/** A request for the ruleset's generation names no family. */
+export const GENERATION_REQUEST: readonly Buffer[] = [Buffer.alloc(NFGENMSG_BYTES)];
+const NFTA_GEN_ID = 1;
+
+export function decodeGeneration(payload: Buffer): number | null {
+  return u32(attributeMap(payload, NFGENMSG_BYTES).get(NFTA_GEN_ID)) ?? null;
+}
+
 /** Decodes a table message. Returns null if it describes a different family or table. */
-export function decodeTable(payload: Buffer, table: NftTable): { flags: number; owner?: number } | null {
+export function decodeTable(payload: Buffer, table: NftTable): { flags: number } | null {
   const attributes = attributeMap(payload, NFGENMSG_BYTES);
   if (payload[0] !== NFT_FAMILY[table.family] || readStringAttribute(attributes.get(NFTA_TABLE.name)) !== table.name) {
     return null;
   }
-  const owner = u32(attributes.get(NFTA_TABLE.owner));
-  return { flags: u32(attributes.get(NFTA_TABLE.flags)) ?? 0, ...(owner !== undefined && { owner }) };
+  return { flags: u32(attributes.get(NFTA_TABLE.flags)) ?? 0 };
 }
 
 /**

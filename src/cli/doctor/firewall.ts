@@ -1,21 +1,15 @@
-/**
- * Diagnoses firewall files that contain a saved copy of baton's own nftables tables, which no file may restore. The
- * functions are pure.
- */
+/** Diagnoses firewall files whose copy of baton's own nftables tables can keep them from loading. The functions are pure. */
 
 import { shellWord } from '../../config/shell-quote.js';
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';
 
-/**
- * Returns an error for each such file. It loads at boot, but while batond runs, it owns the tables, so the kernel
- * rejects the whole file. By then `flush ruleset` may have run, which leaves the host without a firewall.
- */
+/** Returns an error for each such file, because the kernel loads a file either whole or not at all. */
 export function diagnoseSavedGateTables({ savedGates }: HostFacts): Diagnosis[] {
   return savedGates.map((path) => ({
     what: 'saved-gate',
     severity: 'error',
-    text: `${path} contains a saved copy of baton's nftables tables. Loading the file while batond runs can fail, and may leave this host without any firewall`,
-    fix: `Remove the tables from the file (docs/configuring/gate.md explains how to save a ruleset without them). Run: sed -i '/^table \\(arp\\|inet\\|netdev\\) baton\\(_drain \\)\\? {/,/^}/d' ${shellWord(path)} && nft -c -f ${shellWord(path)}`,
+    text: `${path} contains a copy of baton's nftables tables that was saved during a move or under batond 0.12.0. Loading the file can fail, and may leave this host without any firewall`,
+    fix: `Remove the tables from the file. Run: sed -i '/^table \\(arp\\|inet\\|netdev\\) baton\\(_drain \\)\\? {/,/^}/d' ${shellWord(path)} && nft -c -f ${shellWord(path)}`,
   }));
 }

@@ -29,12 +29,10 @@ export async function createClosedGate(config: string, node?: string, stateDir?:
   try {
     const ungated = await findInheritedAddresses(cluster, nodes, await listHostNics().catch(() => []));
     const { renewLateMaxMs } = cluster.timing;
-    const keeper = new GateTableWriter({ ...gateScope(cluster, nodes), ungated, renewLateMaxMs }, { owned: false });
+    const keeper = new GateTableWriter({ ...gateScope(cluster, nodes), ungated, renewLateMaxMs });
     try {
       const exists = (await keeper.check()) === null;
-      if (!exists) await keeper.establish();
-      // A daemon that was killed could not release its tables.
-      await keeper.release();
+      await (exists ? keeper.clearTableFlags() : keeper.establish());
       if (exists) return `The gate for ${count} already exists.`;
       return `The gate for ${count} (a set of nftables rules) was created, and blocks traffic until this node holds a lease.`;
     } finally {

@@ -8,7 +8,10 @@ export function stripGateTables(ruleset: string): string {
   return ruleset.replace(GATE_TABLE, '');
 }
 
-/** Returns whether the firewall file defines baton's tables. */
-export function definesGateTables(text: string): boolean {
-  return /^\s*table\s+(?:arp|inet|netdev)\s+baton\b/m.test(text);
+/**
+ * Returns whether the firewall file has a copy of baton's tables that can keep it from loading. One with flags was saved
+ * under batond 0.12.0. The table of a relayed move names interfaces, which may not exist yet at boot.
+ */
+export function hasUnloadableGateTable(text: string): boolean {
+  return /^\s*table\s+(?:netdev\s+baton\s|(?:arp|inet)\s+baton\s*\{.*\n\s*flags\s)/m.test(text);
 }

@@ -3,13 +3,11 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { asRoot, Namespace } from '../../drivers/linux/inside.js';
-import type { FromWriter, ToWriter } from '../../drivers/linux/inside/gate-process.js';
-import { NamespaceProcess } from '../../drivers/linux/process.js';
+import { asRoot, isKernelBefore, Namespace } from '../../drivers/linux/inside.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 const MODULE = new URL('../../../src/daemon/startup/gate-only.ts', import.meta.url);
-const WRITER = new URL('../../drivers/linux/inside/gate-process.ts', import.meta.url);
+const OWNER = new URL('../../drivers/linux/inside/owned-gate.ts', import.meta.url);
 const TIMEOUT_MS = 60_000;
 
 const FILE = `cluster: shop
@@ -67,17 +65,12 @@ describe.skipIf(!asRoot)('the gate before any daemon (needs root)', () => {
     },
   );
 
-  it.each([false, true])(
-    'a ruleset that is saved after --gate-only loads again (batond was killed before: %s)',
+  it.each(isKernelBefore(6, 9) ? [false] : [false, true])(
+    'a ruleset that is saved after --gate-only loads again (batond 0.12.0 owned the gate before: %s)',
     { timeout: TIMEOUT_MS },
-    async (wasKilled) => {
-      if (wasKilled) {
-        const setting = { addresses: ['10.77.0.100', 'fd77::100'], nics: ['eth0'], renewLateMaxMs: 20, owned: true };
-        const writer = new NamespaceProcess<ToWriter, FromWriter>(ns, WRITER, JSON.stringify(setting));
-        await writer.next(({ kind }) => kind === 'ready');
-        await writer.end();
-      }
-      expect(await makeGate('alpha')).toContain(wasKilled ? 'already exists' : 'was created');
+    async (wasOwned) => {
+      if (wasOwned) await ns.call(OWNER, 'leaveOwnedGate', ['10.77.0.100', 'fd77::100'], 0);
+      expect(await makeGate('alpha')).toContain(wasOwned ? 'already exists' : 'was created');
       ns.run('nft', `flush ruleset\n${ns.run('nft', 'list', 'ruleset')}`);
       expect(await makeGate('alpha')).toContain('was created');
     },

@@ -82,7 +82,6 @@ const ROWS = Object.entries(PREFIXES).flatMap(([family, prefix]) =>
 const portsOf = (title: string): ServicePort[] => ROWS.filter((row) => row.title === title).map(({ port }) => port);
 
 const SETTING: WatcherSetting = {
-  owned: false,
   watch: {
     kind: 'watch-clients',
     addresses: Object.values(PREFIXES).map((prefix) => prefix + HOST.virtual),
@@ -310,12 +309,5 @@ describe.skipIf(!asRoot)('the counting of clients', { timeout: TIMEOUT_MS }, () 
     watcher.send(SETTING.watch);
     await nextInput(true);
     expect(node.run('nft', 'list ruleset')).toContain('clients_');
-  });
-
-  it('the rules are removed at exit, and the lease continues', async () => {
-    watcher.send({ kind: 'release' });
-    await watcher.next(({ kind }) => kind === 'released');
-    expect(node.run('nft', 'list ruleset')).not.toContain('clients_');
-    expect(node.run('nft', 'list set inet baton lease')).toContain('expires');
   });
 });

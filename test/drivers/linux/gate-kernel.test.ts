@@ -7,11 +7,12 @@ import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { chainsOf, GATE_TABLES } from '../../../drivers/linux/gate/rules.js';
+import { NETLINK_NETFILTER } from '../../../drivers/linux/netlink/nftables.js';
 import { nextRandom } from '../../../src/core/base/random.js';
 import { macvlanName } from '../../../src/core/wire/macvlan.js';
 import { repetitions } from '../../repetitions.js';
 import { buildHostBehind } from './host-behind.js';
-import { asRoot, isKernelBefore, Namespace } from './inside.js';
+import { asRoot, Namespace } from './inside.js';
 import type { FromWriter, ToWriter, WriterSetting } from './inside/gate-process.js';
 import { formatAsNftDebug } from './nft-debug-format.js';
 import { NamespaceProcess } from './process.js';
@@ -89,7 +90,7 @@ async function startAsker(address: string): Promise<Asker> {
 }
 
 const setting = (given: Partial<WriterSetting> = {}): string =>
-  JSON.stringify({ addresses: BOTH, nics: ['eth0'], renewLateMaxMs: 20, owned: true, ...given });
+  JSON.stringify({ addresses: BOTH, nics: ['eth0'], renewLateMaxMs: 20, ...given });
 
 async function startWriter(given: Partial<WriterSetting> = {}): Promise<Writer> {
   const writer = start<ToWriter, FromWriter>(a, WRITER, setting(given));
@@ -188,7 +189,7 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
       nic,
       net,
     }));
-    const given = { addresses: ['fe80::1%lan', 'fe80::1%dmz'], zones, owned: false };
+    const given = { addresses: ['fe80::1%lan', 'fe80::1%dmz'], zones };
     const first = await startWriter(given);
     expect(answering()).toEqual(['other']);
     expect(b.ip('neigh show fe80::1 dev dmz')).not.toContain('lladdr');
@@ -398,25 +399,61 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
     expect(shown.map((line) => line.trim()).sort()).toEqual(meant.sort());
   });
 
-  it.each([true, false])(
-    'a firewall ruleset that was saved while the gate was installed can be loaded again, and its lease opens nothing (owned: %s)',
-    async (owned) => {
-      const writer = await startWriter({ owned });
-      await write(writer, BOTH, 60_000);
-      const saved = a.run('nft', 'list', 'ruleset');
-      await writer.end();
-      nft(a, 'flush ruleset');
-      expect(errorOutput(() => nft(a, saved))).toBe('');
-      // The kernel deletes a table with the owner flag when nft exits.
-      if (owned) return;
-      expect(nft(a, 'list set inet baton lease')).toContain('expires');
+  it('a firewall ruleset that was saved while the gate was installed can be loaded again, and its lease opens nothing', async () => {
+    const writer = await startWriter();
+    await write(writer, BOTH, 60_000);
+    const saved = a.run('nft', 'list', 'ruleset');
+    await writer.end();
+    nft(a, 'flush ruleset');
+    expect(errorOutput(() => nft(a, saved))).toBe('');
+    expect(nft(a, 'list set inet baton lease')).toContain('expires');
+    addAddresses();
+    expect(BOTH.map((address) => answers(address))).toEqual([false, false]);
+    expect(b.ip('neigh show')).not.toMatch(/200 .*lladdr/);
+    addStaticNeighbors();
+    expect(BOTH.map((address) => answers(address))).toEqual([false, false]);
+  });
+
+  it.each(['flush ruleset\n', ''])(
+    'a saved ruleset loads beside a running gate after "%s", which then opens again',
+    async (first) => {
       addAddresses();
-      expect(BOTH.map((address) => answers(address))).toEqual([false, false]);
-      expect(b.ip('neigh show')).not.toMatch(/200 .*lladdr/);
-      addStaticNeighbors();
-      expect(BOTH.map((address) => answers(address))).toEqual([false, false]);
+      const writer = await startWriter({ leaseMs: 60_000 });
+      writer.send({ ask: 'count-clients' });
+      await expect.poll(() => nft(a, 'list ruleset'), { timeout: 10_000 }).toContain('chain renew');
+      await write(writer, BOTH, 60_000);
+      expect(errorOutput(() => nft(a, `${first}${nft(a, 'list ruleset')}`))).toBe('');
+      await writer.next(is('gate-lost'));
+      await write(writer, BOTH, 60_000);
+      expect(BOTH.map((address) => answers(address))).toEqual([true, true]);
     },
   );
+
+  it("the load of 40,000 networks has no listener, and is told from the gate's own transactions", async () => {
+    addAddresses();
+    const writer = await startWriter();
+    const version = async (): Promise<number> => {
+      writer.send({ ask: 'inspect' });
+      return (await writer.next(is('inspected'))).firewallVersion;
+    };
+    await write(writer, BOTH, 60_000);
+    const before = await version();
+    for (let i = 0; i < 3; i++) await write(writer, BOTH, 60_000);
+    expect(await version()).toBe(before);
+
+    const networks = Array.from({ length: 40_000 }, (_, i) => `100.${i >> 8}.${i & 255}.0/25`);
+    const input = `table inet other { set banned { type ipv4_addr; flags interval; elements = { ${networks.join()} }; }; }`;
+    execFileSync('ip', ['netns', 'exec', a.name, 'nft', '-f', '-'], { input });
+    await expect.poll(version, { timeout: 10_000 }).toBeGreaterThan(before);
+    expect(BOTH.map((address) => answers(address))).toEqual([true, true]);
+    // The columns are the socket, its protocol, its port and the groups to which it listens.
+    const sockets = a
+      .run('cat', '/proc/net/netlink')
+      .split('\n')
+      .map((line) => line.split(/\s+/));
+    const groups = sockets.filter(([, protocol]) => protocol === String(NETLINK_NETFILTER)).map((socket) => socket[3]);
+    expect(new Set(groups)).toEqual(new Set(['00000000']));
+  });
 
   it('the gate leaves other nftables tables unchanged, and their accept rules do not override it', async () => {
     const foreign = [
@@ -449,36 +486,6 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
     expect(a.run('nft', '-s', 'list', 'set', 'inet', 'filter', 'seen').match(/192\.0\.2\.\d/g)).toEqual(elements);
   });
 
-  it.skipIf(isKernelBefore(6, 9))('no other process can change an owned gate (needs Linux 6.9)', async () => {
-    const writer = await startWriter();
-    writer.send({ ask: 'inspect' });
-    const { flags } = await writer.next(is('inspected'));
-    expect(new Set(flags.map((each) => each & 6))).toEqual(new Set([6]));
-    addAddresses();
-    await write(writer, BOTH, 60_000);
-    nft(a, 'flush ruleset');
-    for (const line of ['delete table inet baton', 'flush chain inet baton in', 'add rule arp baton out accept']) {
-      expect(errorOutput(() => nft(a, line))).toMatch(/Operation not permitted/);
-    }
-    expect(BOTH.map((address) => answers(address))).toEqual([true, true]);
-    const second = start<ToWriter, FromWriter>(a, WRITER, setting());
-    expect((await second.next(is('noted'))).text).toMatch(
-      /^cannot create the nftables rules .*: EPERM: .* are owned by another process/,
-    );
-    await second.next(is('ready'));
-    second.send({ ask: 'write', id: 1, held: BOTH, forMs: 1000 });
-    // Before it reports the failed write, the second daemon tries to create a closed gate, which can succeed only once
-    // the first daemon has exited.
-    await second.next(is('gate-lost'));
-    expect((await second.next(is('gate-written'))).outcome).toMatchObject({ ok: false, why: 'failed' });
-    await writer.end();
-    // The second daemon adopts the rules that the first one left behind.
-    expect((await second.next(is('noted'))).text).toMatch(
-      /previous run, which allow 10\.77\.9\.200, fd77:9::200 for another \d+ ms/,
-    );
-    expect((await write(second, [], null)).outcome).toEqual({ ok: true });
-  });
-
   it.each([
     ['flush ruleset', /table arp baton is missing; table inet baton is missing/],
     ['flush chain inet baton in', /rules of chain inet baton in were changed/],
@@ -487,8 +494,8 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
     ['flush set inet baton held4', /set of active virtual IPs was changed/],
     ['add rule inet baton out accept', /rules of chain inet baton out were changed/],
     ['add chain arp baton more', /chains of table arp baton were changed/],
-  ])('without table ownership, the gate is restored in the closed state after `nft %s`', async (line, words) => {
-    const writer = await startWriter({ owned: false });
+  ])('the gate is restored in the closed state after `nft %s`', async (line, words) => {
+    const writer = await startWriter();
     addAddresses();
     await write(writer, BOTH, 60_000);
     expect(answers(V4)).toBe(true);
@@ -501,24 +508,24 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
     expect(BOTH.map((address) => answers(address))).toEqual([true, true]);
   });
 
-  it('without table ownership, a change to the gate is detected among thousands of other chains that span many netlink replies', async () => {
+  it('a change to the gate is detected among thousands of other chains that span many netlink replies', async () => {
     const chains = Array.from({ length: 3000 }, (_, i) => `chain c${i} {}`);
     const input = `table inet other {\n${chains.join('\n')}\n}\n`;
     execFileSync('ip', ['netns', 'exec', a.name, 'nft', '-f', '-'], { input });
-    const writer = await startWriter({ owned: false });
+    const writer = await startWriter();
     expect((await write(writer, BOTH, 60_000)).outcome).toEqual({ ok: true });
     nft(a, 'add chain inet baton more');
     expect((await writer.next(is('gate-lost'))).text).toBe('the chains of table inet baton were changed');
   });
 
-  it("without table ownership, the gate's tables are restored after a flush even if no address was ever owned", async () => {
-    const writer = await startWriter({ owned: false });
+  it("the gate's tables are restored after a flush even if no address was ever owned", async () => {
+    const writer = await startWriter();
     await write(writer, [], null);
     nft(a, 'flush ruleset');
     expect((await writer.next(is('gate-lost'))).text).toMatch(/is missing/);
   });
 
-  it('without table ownership, a flush at any point of a check is reported as missing tables', async () => {
+  it('a flush at any point of a check is reported as missing tables', async () => {
     const config = { addresses: BOTH, nics: ['eth0'], renewLateMaxMs: 20 };
     const results = await a.call<(string | null)[]>(CHECK, 'checkDuringFlush', config);
     expect(results.length).toBeGreaterThan(8);

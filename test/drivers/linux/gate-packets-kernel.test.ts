@@ -39,7 +39,7 @@ function inspect() {
 }
 
 async function startWriter(given: Partial<WriterSetting> = {}): Promise<void> {
-  const setting = JSON.stringify({ ...CONFIG, owned: true, ...given });
+  const setting = JSON.stringify({ ...CONFIG, ...given });
   writer = new NamespaceProcess(node, new URL('./inside/gate-process.ts', import.meta.url), setting);
   processes.push(writer);
   await next('relay-probed');
@@ -225,7 +225,7 @@ describe.skipIf(!asRoot)('G9: renewing the lease with packets (needs root)', { t
   });
 
   it('the lease of a relayed move is extended with the others', async () => {
-    await startWriter({ owned: false });
+    await startWriter();
     const macs = { mac: '02:00:00:00:00:01', peerMac: '02:00:00:00:00:02' };
     const relays: GateRelay[] = [
       { id: 'web', step: 'returning', drains: true, addresses: [VIP], nic: 'eth0', ...macs },
@@ -272,7 +272,7 @@ describe.skipIf(!asRoot)('G9: renewing the lease with packets (needs root)', { t
   });
 
   it('the ruleset can be saved and loaded, and the loaded lease opens nothing', async () => {
-    await startWriter({ owned: false });
+    await startWriter();
     await write(100_000);
     await write(200_000);
     const saved = nft('list ruleset');
@@ -283,12 +283,9 @@ describe.skipIf(!asRoot)('G9: renewing the lease with packets (needs root)', { t
     expect(answers()).toBe(false);
   });
 
-  it('N7: the gate stays open when a killed daemon is replaced, and when its successor exits and leaves plain tables', async () => {
+  it('N7: the gate stays open when a killed daemon is replaced, and when its successor exits', async () => {
     await startWriter({ leaseMs: undefined! });
     await write(100_000);
-    const plain = nft('list ruleset')
-      .match(/^\t(?:set|chain) .*|size \d+/gm)!
-      .sort();
     for (const forMs of [200_000, 300_000]) {
       await writer.end();
       await startWriter();
@@ -296,13 +293,7 @@ describe.skipIf(!asRoot)('G9: renewing the lease with packets (needs root)', { t
       await write(forMs);
       expect(await write(forMs + 50_000)).toBe(0);
     }
-    writer.send({ ask: 'release' });
-    expect(await inspect()).toMatchObject({ wrong: [], held: [VIP] });
-    expect(
-      nft('list ruleset')
-        .match(/^\t(?:set|chain) .*|size \d+/gm)!
-        .sort(),
-    ).toEqual(plain);
+    await writer.end();
     expect(answers()).toBe(true);
     expectLeases(300, 350);
   });

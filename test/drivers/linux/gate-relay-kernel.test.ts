@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { RELAY_LINGER_MS } from '../../../src/core/io/relay.js';
-import { asRoot, isKernelBefore } from './inside.js';
+import { asRoot } from './inside.js';
 import { CLIENT_IPS, MAC, RelayNetwork, VIPS, type Host } from './relay-network.js';
 
 interface Target {
@@ -236,14 +236,13 @@ describe.skipIf(!asRoot)('relayed moves on the running kernel (needs root)', { t
       const saved = node.nft('list ruleset');
       expect(saved).toContain('table netdev baton');
       client.nft(`flush ruleset\n${saved}`);
-      // The kernel deletes a table with the owner flag when nft exits.
-      if (!isKernelBefore(6, 9)) expect(client.nft('list tables')).toBe('');
+      expect(client.nft('list tables')).toContain('table netdev baton');
     }
   });
 
-  it('without table ownership, 500 moves share their rules, a saved ruleset loads again, and a change to a relay is detected', async () => {
+  it('500 moves share their rules, a saved ruleset loads again, and a change to a relay is detected', async () => {
     const many = Array.from({ length: 500 }, (_, i) => `10.78.${i >> 8}.${i & 255}`);
-    await network.start({ owned: false, addresses: [...VIPS, ...many] });
+    await network.start({ addresses: [...VIPS, ...many] });
     const moves = (node: Host, step: 'armed' | 'forwarding') => [
       ...many.map((address, i) => node.relay(step, i % 2 === 0, { id: address, addresses: [address] })),
       node.relay(step, true),
@@ -264,8 +263,8 @@ describe.skipIf(!asRoot)('relayed moves on the running kernel (needs root)', { t
     expect(hasRelayTable(a)).toBe(false);
   });
 
-  it('M5, M6: without table ownership, a drain survives firewall reloads, and no connection is reset meanwhile', async () => {
-    await network.start({ owned: false });
+  it('M5, M6: a drain survives firewall reloads, and no connection is reset meanwhile', async () => {
+    await network.start();
     const [old, fresh] = [targets(20_000), targets(20_010)];
     const writes = [
       () => a.write([], [a.relay('forwarding', true)]),
@@ -314,7 +313,7 @@ describe.skipIf(!asRoot)('relayed moves on the running kernel (needs root)', { t
     async () => {
       const { fetchOldNft } = await import('../../vm/kernel.js');
       const oldNft = fetchOldNft();
-      await network.start({ owned: false, probePorts: [62_000] });
+      await network.start({ probePorts: [62_000] });
       expect(await ask(targets(20_000))).toBe('a');
       await a.write(VIPS, [a.relay('tracking', true)]);
       await a.drain('keep');

@@ -116,7 +116,7 @@ async function start<In, Out extends { kind: string }>(ns: Namespace, program: U
 
 /** Starts the gate of `a` in the closed state. */
 const startClosedGate = (nics: string[]): Promise<NamespaceProcess<ToWriter, FromWriter>> =>
-  start(a, WRITER, JSON.stringify({ addresses: BOTH, nics, renewLateMaxMs: 20, owned: true }));
+  start(a, WRITER, JSON.stringify({ addresses: BOTH, nics, renewLateMaxMs: 20 }));
 
 async function write(
   writer: NamespaceProcess<ToWriter, FromWriter>,
@@ -226,8 +226,16 @@ describe.skipIf(!asRoot)(
       forwardToRealServer();
       const writer = await startClosedGate(['eth0', 'inner0']);
       await answers(false);
+      const savedEarlier = a.run('nft', 'list ruleset');
       writer.send({ ask: 'serve-for', addresses: BOTH });
       await answers(true);
+      // A flush removes the exemption, and a ruleset that was saved earlier even restores the gate without it.
+      for (const script of ['flush ruleset', `flush ruleset\n${savedEarlier}`]) {
+        a.run('nft', script);
+        await writer.next((said) => said.kind === 'gate-lost');
+        expect(a.run('nft', 'list set inet baton real4')).toContain(V4);
+        await answers(true);
+      }
       for (const address of BOTH) b.ip(`neigh del ${address} dev eth0`);
       await answers(false);
       forwardToRealServer();

@@ -68,7 +68,7 @@ export class Host {
   /** Starts the gate's process, after killing the previous one. */
   async startGate(setting: Partial<WriterSetting> = {}): Promise<void> {
     await this.#gate?.end();
-    const all: WriterSetting = { addresses: VIPS, nics: ['eth0'], renewLateMaxMs: 20, owned: true, ...setting };
+    const all: WriterSetting = { addresses: VIPS, nics: ['eth0'], renewLateMaxMs: 20, ...setting };
     this.#gate = new NamespaceProcess(this.ns, WRITER, JSON.stringify(all));
     expect(await this.next('relay-probed')).toEqual({ kind: 'relay-probed', error: null });
     prioritize(this.#gate.pid);

@@ -10,11 +10,10 @@ import type { ProbeAction, ServicePort } from '../../../../src/core/io/probe-io.
 export interface WatcherSetting {
   watch: Extract<ProbeAction, { kind: 'watch-clients' }>;
   servers: (ServicePort & { isIpv6Only?: boolean })[];
-  owned: boolean;
 }
 
 const LEASE_MS = 3_600_000;
-const { watch, servers, owned } = JSON.parse(process.argv[2]!) as WatcherSetting;
+const { watch, servers } = JSON.parse(process.argv[2]!) as WatcherSetting;
 const say = (message: object): void => void process.send!(message);
 
 for (const { address, protocol, port, isIpv6Only: ipv6Only = false } of servers) {
@@ -30,7 +29,7 @@ for (const { address, protocol, port, isIpv6Only: ipv6Only = false } of servers)
   socket.on('message', (bytes, peer) => socket.send(bytes, peer.port, peer.address, () => undefined));
 }
 
-const gate = new Gate({ addresses: watch.addresses, nics: ['eth0'], renewLateMaxMs: 10_000 }, { owned });
+const gate = new Gate({ addresses: watch.addresses, nics: ['eth0'], renewLateMaxMs: 10_000 });
 const open = (): void =>
   gate.post({ kind: 'write-gate', id: 1, held: watch.addresses, leaseEnd: monotonicMs() + LEASE_MS, relays: [] });
 gate.onInput((input) => {
@@ -42,8 +41,4 @@ const watcher = new ClientWatcher(gate.clientRules, say);
 watcher.watch(watch);
 
 process.on('disconnect', () => process.exit(0));
-process.on('message', (message: WatcherSetting['watch'] | { kind: 'release' }) => {
-  if (message.kind === 'watch-clients') return watcher.watch(message);
-  gate.release();
-  gate.settle(() => say({ kind: 'released' }));
-});
+process.on('message', (message: WatcherSetting['watch']) => watcher.watch(message));

@@ -14,7 +14,7 @@ export async function checkDuringFlush(config: GateConfig): Promise<(string | nu
     if (requestsBeforeFlush-- === 0) execFileSync('nft', ['flush', 'ruleset']);
     return (dump<T>).apply(this, args);
   };
-  const writer = new GateTableWriter(config, { owned: false });
+  const writer = new GateTableWriter(config);
   const results: (string | null)[] = [];
   for (;;) {
     requestsBeforeFlush = Infinity;

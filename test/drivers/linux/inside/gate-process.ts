@@ -8,8 +8,8 @@ import { Gate } from '../../../../drivers/linux/gate/gate.js';
 import type { GatekeeperOptions } from '../../../../drivers/linux/gate/gatekeeper.js';
 import { inspectGateTables, readGateLease, readGateLists } from '../../../../drivers/linux/gate/inspection.js';
 import { CACHED_FLOWS_MAX } from '../../../../drivers/linux/gate/relay-rules.js';
-import { NftablesChangeWatcher } from '../../../../drivers/linux/gate/watch.js';
 import { NftablesSession } from '../../../../drivers/linux/netlink/nftables-session.js';
+import { RulesetGeneration } from '../../../../drivers/linux/netlink/ruleset-generation.js';
 import type { MessageFromThread, MessageToThread } from '../../../../drivers/linux/runtime/thread-port.js';
 import { monotonicMs } from '../../../../drivers/linux/runtime/wake-timer.js';
 import type { DrainAction, GateRelay } from '../../../../src/core/io/relay.js';
@@ -17,7 +17,6 @@ import type { DrainAction, GateRelay } from '../../../../src/core/io/relay.js';
 type Place = Parameters<NonNullable<GatekeeperOptions['between']>>[0];
 
 export interface WriterSetting extends GateConfig {
-  owned: boolean;
   cachedFlowsMax?: number;
 }
 /**
@@ -29,7 +28,6 @@ export type ToWriter =
   | { ask: 'burst'; orders: MessageToThread<GateAction | DrainAction | GateConfigUpdate>[] }
   /** Sets the addresses for which this host is a load balancer's real server, as the netlink worker would. */
   | { ask: 'serve-for'; addresses: string[] }
-  | { ask: 'release' }
   | { ask: 'count-clients' }
   /** Starts a write of the client counters that waits like one behind another program's transaction, or ends that wait. */
   | { ask: 'block'; isBlocked: boolean }
@@ -52,6 +50,7 @@ export type FromWriter =
       leftMs: number;
       /** The number of transactions in the namespace since this process started. */
       transactions: number;
+      firewallVersion: number;
       renewalProblem: string | null;
     };
 
@@ -72,7 +71,7 @@ function blockNextCommit(): () => void {
   return unblock;
 }
 
-function writer({ owned, cachedFlowsMax = CACHED_FLOWS_MAX, ...data }: WriterSetting): void {
+function writer({ cachedFlowsMax = CACHED_FLOWS_MAX, ...data }: WriterSetting): void {
   const session = new NftablesSession('looker');
   let stop: { at: Place; leaseEnd: number } | undefined;
   const between = (place: Place): void => {
@@ -83,9 +82,9 @@ function writer({ owned, cachedFlowsMax = CACHED_FLOWS_MAX, ...data }: WriterSet
     // Wait long enough for the signal to take effect. The suspension then extends this wait.
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3);
   };
-  let transactions = 0;
-  new NftablesChangeWatcher((count) => (transactions += count));
-  const gate = new Gate(data, { owned, cachedFlowsMax, between });
+  const generation = new RulesetGeneration();
+  const firstGeneration = generation.read()!;
+  const gate = new Gate(data, { cachedFlowsMax, between });
   gate.onInput(say);
   gate.onNote((text) => say({ kind: 'noted', text }));
   const settled = (): Promise<void> => new Promise((resolve) => gate.settle(resolve));
@@ -99,12 +98,12 @@ function writer({ owned, cachedFlowsMax = CACHED_FLOWS_MAX, ...data }: WriterSet
         wrong,
         flags: tables.map(({ flags }) => flags),
         ...(await readGateLease(session)),
-        transactions,
+        transactions: generation.read()! - firstGeneration,
+        firewallVersion: gate.firewallVersion,
         renewalProblem: gate.renewalProblem,
       });
     }
     if (message.ask === 'count-clients') return gate.clientRules.write({ watched: [], ignored: [] });
-    if (message.ask === 'release') return gate.release();
     if (message.ask === 'block' && !message.isBlocked) return unblock();
     if (message.ask === 'block') {
       unblock = blockNextCommit();

@@ -109,7 +109,7 @@ describe('nftables transactions', () => {
 
   it('a transaction is enclosed in batch begin and end messages, and only its last message requests an acknowledgment', () => {
     const { bytes: batch, starts } = encodeNftBatch(
-      createGateTables({ floating: ['10.0.0.1', 'fd00::1'], nic: ['eth0'], probe: ['62000'] }, 0),
+      createGateTables({ floating: ['10.0.0.1', 'fd00::1'], nic: ['eth0'], probe: ['62000'] }),
     );
     const messages = decodeMessages(batch);
     expect(messages).toHaveLength(starts.length + 2);
@@ -243,7 +243,7 @@ describe('decoding of nftables dumps', () => {
 
   it('the nftables decoders do not throw on corrupted gate messages', async () => {
     const whole = encodeNftBatch(
-      createGateTables({ floating: ['10.0.0.1', 'fd00::1'], nic: ['eth0'], probe: ['62000'] }, 6),
+      createGateTables({ floating: ['10.0.0.1', 'fd00::1'], nic: ['eth0'], probe: ['62000'] }),
     ).bytes;
     const drafts = [deleteElements(INET_GATE_TABLE, 'token', [Buffer.alloc(6)])];
     expect(decodeMessages(encodeNftBatch(drafts).bytes)).toHaveLength(3);
