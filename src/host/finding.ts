@@ -8,4 +8,6 @@ export interface HostFinding<Severity extends HostSeverity = HostSeverity> {
   text: string;
   /** The remedy, as advice to the administrator. */
   fix: string;
+  /** Whether `baton apply` refuses a change that introduces this warning. */
+  isErrorIfNew?: true;
 }

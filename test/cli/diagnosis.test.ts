@@ -74,6 +74,8 @@ const process = (name: string, ...args: string[]): Partial<HostFacts> => ({
 });
 const rp = { nic: 'eth1', role: 'standby' as const, name: 'ipv4/conf/{nic}/rp_filter', value: '1' };
 
+const firewallWith = (text: string) => ({ firewall: [{ table: 'inet filter', chain: 'input', listed: text, text }] });
+
 describe('doctor', () => {
   test.each<[string, Partial<HostFacts>, string[]]>([
     ['a healthy host', {}, []],
@@ -280,19 +282,20 @@ describe('doctor', () => {
     ],
     [
       'a firewall rule',
-      { naming: [{ nic: 'eth0', kind: 'firewall', text: 'iifname "eth0" accept' }] },
-      ['note not-moved: Add eth1 beside eth0 in that rule or set.'],
+      firewallWith('iifname "eth0" accept'),
+      ['note not-moved: Make that rule or its set apply to both eth0 and eth1.'],
     ],
     [
-      'a firewall rule that also names the standby',
-      { naming: ['eth0', 'eth1'].map((nic) => ({ nic, kind: 'firewall', text: 'iifname { "eth0", "eth1" } accept' })) },
-      [],
+      'a firewall rule that blocks',
+      firewallWith('iifname "eth0" drop'),
+      ['warning not-moved: Make that rule or its set apply to both eth0 and eth1.'],
     ],
+    ['a firewall rule that also names the standby', firewallWith('iifname { "eth0", "eth1" } accept'), []],
     [
       'a firewall rule on a node without a standby',
       {
         self: { name: 'alpha', nets: [{ net: 'public', primary: 'eth0', standby: [], addresses: [] }] },
-        naming: [{ nic: 'eth0', kind: 'firewall', text: 'iifname "eth0" accept' }],
+        ...firewallWith('iifname "eth0" accept'),
       },
       [],
     ],

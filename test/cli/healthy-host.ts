@@ -35,7 +35,7 @@ export const healthyEvidence: HostFacts = {
   naming: [],
   networkFiles: [],
   savedGates: [],
-  masquerades: [],
+  firewall: [],
   closedGate: [],
   vrrpPid: null,
   claimedAtBoot: [],

@@ -58,6 +58,8 @@ async function newHostFindings(running: Cluster, cluster: Cluster, node: string)
   const known = found.length === 0 ? [] : allHostFindings(await checkHost(running, node)).map(({ text }) => text);
   const fresh = found.filter(({ text }) => !known.includes(text));
   const messages = (severity: string): string[] =>
-    fresh.filter((it) => it.severity === severity).map(({ text, fix }) => `${text}; ${fix}`);
+    fresh
+      .filter((it) => (it.isErrorIfNew ? 'error' : it.severity) === severity)
+      .map(({ text, fix }) => `${text}; ${fix}`);
   return { problems: messages('error'), warnings: messages('warning') };
 }

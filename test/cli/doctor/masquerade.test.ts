@@ -4,7 +4,8 @@ import { readClusterFile } from '../../../src/config/parse.js';
 
 function fixes(sample: string, rule: string): string[] {
   const { cluster } = readClusterFile(`docs/samples/${sample}.yaml`);
-  return diagnoseMasquerade({ cluster, self: cluster.nodes[0]!, masquerades: [rule] }).map(({ fix }) => fix);
+  const firewall = [{ table: 'ip nat', chain: 'postrouting', listed: rule, text: rule }];
+  return diagnoseMasquerade({ cluster, self: cluster.nodes[0]!, firewall }).map(({ fix }) => fix);
 }
 
 test.each([

@@ -52,6 +52,18 @@ test.each([
   },
 );
 
+test.each([
+  ['iifname "eth0" tcp dport 5432 drop', []],
+  ['oifname "eth0" masquerade', []],
+  ['iifname { "eth0", "eth1" } drop', ['eth1']],
+])('with the firewall rule %s, the standby interfaces are %j', (text, standby) => {
+  const firewall = [{ table: 'inet filter', chain: 'input', listed: text, text }];
+  const { nets, notes } = surveyHostNetworks([nic('eth0', [OWN]), nic('eth1')], BOTH_WAYS, [], [], [], firewall);
+  expect(nets[0]!.standby).toEqual(standby);
+  const advice = /^eth1 was left out because a firewall rule .*"standby: \[eth1\]".*apply to both eth0 and eth1$/;
+  expect(notes).toEqual(standby.length > 0 ? [] : [expect.stringMatching(advice)]);
+});
+
 test('discovery assigns no standby NIC to a NIC with a DHCP address', () => {
   const { nets } = surveyHostNetworks([nic('eth0', [{ ...OWN, validS: 600 }]), nic('eth1')], BOTH_WAYS, []);
   expect([nets[0]!.standby, nets[0]!.notes[0]]).toEqual([[], expect.stringContaining('by DHCP')]);

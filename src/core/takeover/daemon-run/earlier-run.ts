@@ -5,7 +5,7 @@
 
 import { isRecord, isText, isTexts } from '../../base/guards.js';
 import type { Ms } from '../../base/time.js';
-import type { Address, Neighbour, Route } from '../../input.js';
+import type { Address, FirewallGap, Neighbour, Route } from '../../input.js';
 import type { OwnedResources } from '../host/owned-resources.js';
 import type { NicConfig } from '../nic-config/nic-config.js';
 import {
@@ -59,6 +59,7 @@ export interface SavedNicFailoverState {
   linksUp?: Record<string, number>;
   /** The provider addresses that are confirmed for this node, each with the epoch of its package's placement. */
   providerConfirmed?: Record<string, string>;
+  firewallGaps?: FirewallGap[];
 }
 
 type Json = Record<string, unknown>;
@@ -166,6 +167,10 @@ function isLock(value: unknown): boolean {
   return isRecord(value) && isText(value['owner']) && isText(value['reason']) && optional(value['leftMs'], isCount);
 }
 
+function isFirewallGap(value: Json): boolean {
+  return ['primary', 'standby', 'rule'].every((name) => isText(value[name]));
+}
+
 function isSetting(value: Json): boolean {
   return ['nic', 'name', 'original', 'value'].every((name) => isText(value[name])) && isCount(value['ifindex']);
 }
@@ -182,6 +187,7 @@ export function parseSavedNicFailoverState(value: unknown, now: Ms): SavedNicFai
   if (!optional(floating, isFloatingRecord) || !optional(value['suppliedAddresses'], isTexts)) return null;
   if (!optional(linksUp, (links) => isRecord(links) && Object.values(links).every(isCount))) return null;
   if (!optional(providerConfirmed, (epochs) => isRecord(epochs) && isTexts(Object.values(epochs)))) return null;
+  if (!optional(value['firewallGaps'], (gaps) => isListOf(gaps, isFirewallGap))) return null;
   const read = value as unknown as SavedNicFailoverState;
   for (const net of Object.values(read.nets)) net.portfolio.at = now;
   return read;

@@ -55,6 +55,7 @@ export function buildRunDirectoryRecord({ env, state, now }: RecordContext): Run
     locks,
     ...(floating.addresses.length > 0 && { floating }),
     ...(suppliedAddresses.length > 0 && { suppliedAddresses }),
+    ...(state.firewallGaps && { firewallGaps: state.firewallGaps }),
     ...(state.linksUp && { linksUp: { ...state.linksUp } }),
     ...(state.provider && { providerConfirmed: { ...state.provider.confirmed } }),
   };
