@@ -8,6 +8,7 @@ import type { Cluster } from '../../config/cluster.js';
 import { parseClusterFile } from '../../config/parse.js';
 import { ClusterFileError, describeCheckErrors } from '../../config/problem.js';
 import { textWithoutSecrets } from '../../config/redaction/redacted-config.js';
+import { findNewUnguardedDisks, unguardedDiskFinding } from '../../config/rules/shared-disk.js';
 import type { NodeConfigValidation } from '../../core/configured/revision.js';
 import { allHostFindings } from '../../host/host-check-result.js';
 import { checkHost } from '../../host/host-check.js';
@@ -32,6 +33,10 @@ export async function checkConfigText(request: ConfigCheckRequest): Promise<Conf
     const { problems, warnings }: NodeConfigValidation = isHere
       ? await newHostFindings(running, cluster, node)
       : { problems: [], warnings: [] };
+    // An automatic rollback must always be possible.
+    if (isHere && text !== request.local?.fallback) {
+      problems.push(...findNewUnguardedDisks(cluster, running).map((disk) => unguardedDiskFinding(disk).text));
+    }
     const tolerated = describeCheckErrors(NAME, fileWarnings);
     const read = { cluster, shown: textWithoutSecrets(text), tolerated, change: computeConfigChange(running, cluster) };
     const liveOnly = whyChangeIsRefused(running, cluster);

@@ -12,6 +12,7 @@ import { SOCKET_NAME } from '../../client/protocol.js';
 import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import { KeyError, readClusterKeys } from '../../config/key.js';
 import { checkWorldReadableSecrets } from '../../config/redaction/secrets.js';
+import { mayRunOnTwoNodes } from '../../config/rules/shared-disk.js';
 import { shellWord } from '../../config/shell-quote.js';
 import {
   initialRevisionRecord,
@@ -19,6 +20,7 @@ import {
   type RevisionRecord,
   selectStartupConfig,
 } from '../../core/configured/revision-record.js';
+import { packagesWithPrograms } from '../../core/placement/programs.js';
 import { makeFolder } from '../../host/folder.js';
 import { checkHostInterfaces } from '../../host/host-findings.js';
 import type { HostNic } from '../../host/host.js';
@@ -30,6 +32,7 @@ import { checkArbiterCertificates } from '../../host/quorum/arbiter-readiness.js
 import { anotherBatondError, StartupError, unusableDirectoryError } from '../../host/startup-error.js';
 import { readAcceptedConfig } from '../revisions/accepted-config.js';
 import { RevisionStore } from '../revisions/revision-store.js';
+import { readStoredConfig } from '../revisions/stored-config.js';
 import { runConfigReaderProcess, type ParsedConfigFile } from './reader.js';
 import { selectTrustedConfig } from './trusted-config.js';
 
@@ -81,7 +84,9 @@ export async function checkStartup(
   await assertNoOtherDaemon(options.runDir);
   const arbiter = checkArbiterCertificates(cluster).map(({ text, fix }) => `${text}; ${fix}`);
   const open = checkWorldReadableSecrets(options.config, cluster).map(({ text, fix }) => `${text}; ${fix}`);
-  const nics = checkNics(cluster, self, host, await hasRunWith(options.stateDir, reading.text));
+  const hasRun = await hasRunWith(options.stateDir, reading.text);
+  const nics = checkNics(cluster, self, host, hasRun);
+  if (!hasRun && !options.shadow) await refuseNewUnguardedDisks(options.stateDir, cluster, self);
   const warnings = [...(reading.tolerated ?? []), ...privileges, ...open, ...arbiter, ...nics];
   if (refusal !== null) warnings.push(`batond starts with its previous configuration, because ${refusal}`);
   const inherited = host instanceof Error ? [] : await findInheritedAddresses(cluster, [self], host);
@@ -155,6 +160,14 @@ const FATAL_IF_NEW: readonly NicFinding['what'][] = ['only-address'];
 async function hasRunWith(stateDir: string, text: string): Promise<boolean> {
   const accepted = await readAcceptedConfig(stateDir);
   return accepted === null ? existsSync(join(stateDir, STATE_FILE)) : accepted.text === text;
+}
+
+async function refuseNewUnguardedDisks(stateDir: string, cluster: Cluster, self: ClusterNode): Promise<void> {
+  // Most clusters have no such package, and need not wait for another process.
+  if (!packagesWithPrograms(cluster).some(mayRunOnTwoNodes)) return;
+  const earlier = (await readStoredConfig(stateDir))?.text ?? null;
+  const problems = await runConfigReaderProcess({ ask: 'disks', cluster, self, earlier });
+  if (problems.length > 0) throw new StartupError(problems.join('\n'), 2);
 }
 
 function checkNics(cluster: Cluster, self: ClusterNode, host: HostNic[] | Error, hasRun: boolean): string[] {

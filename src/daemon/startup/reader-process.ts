@@ -13,6 +13,7 @@ async function handleRequest(request: ConfigReaderRequest): Promise<ConfigReader
   if (request.ask === 'agents') {
     return (await import('../../host/quorum/fence-readiness.js')).checkFenceAgents(request.cluster);
   }
+  if (request.ask === 'disks') return (await import('./new-disks.js')).describeNewUnguardedDisks(request);
   if (request.ask === 'check') return (await import('./config-text-check.js')).checkConfigText(request);
   const name = request.ask === 'file' ? request.path : 'the stored configuration';
   const { cluster, text, warnings } =

@@ -1,7 +1,7 @@
 /** batond's client for the short-lived process that parses files for it (reader-process.ts). */
 
 import { fork } from 'node:child_process';
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import type { ConfigChangeImpact, ConfigReadResult } from '../../core/configured/revision.js';
 import type { FenceAgentCheckResult } from '../../host/quorum/fence-readiness.js';
 import { StartupError } from '../../host/startup-error.js';
@@ -35,16 +35,21 @@ export type ConfigCheckResult = Pick<ConfigReadResult, 'problems' | 'warnings' |
   read: { cluster: Cluster; shown: string; tolerated: string[]; change: ConfigChangeImpact } | null;
 };
 
+/** `earlier` is the text of the configuration that the node last ran, or null at its first start. */
+export type NewDisksRequest = { ask: 'disks'; cluster: Cluster; self: ClusterNode; earlier: string | null };
+
 export type ConfigReaderRequest =
   | { ask: 'file'; path: string }
   | { ask: 'text'; text: string }
   | { ask: 'agents'; cluster: Cluster }
+  | NewDisksRequest
   | ConfigCheckRequest;
 
 export interface ConfigReaderResults {
   file: ParsedConfigFile;
   text: ParsedConfigFile;
   agents: FenceAgentCheckResult;
+  disks: string[];
   check: ConfigCheckResult;
 }
 

@@ -12,6 +12,7 @@ import { shellWord } from '../../config/shell-quote.js';
 import { commandOfCheck } from '../../core/configured/check-kinds.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';
 import { prerequisiteDigest, packagePrerequisites, describePrerequisite } from '../prerequisites.js';
+import { checkMountUnits } from './mount-units.js';
 import { noexecFix } from './noexec-fix.js';
 import { checkOcfResource } from './ocf-readiness.js';
 import type { ProgramFinding } from './program-finding.js';
@@ -38,7 +39,7 @@ export async function checkPackagePrograms(cluster: Cluster, self: ClusterNode):
       if (program.kind === 'ocf') found.push(...(await checkOcfResource(pkg, program)));
     }
   }
-  found.push(...(await checkSystemdUnits(mine)));
+  found.push(...(await checkSystemdUnits(mine)), ...(await checkMountUnits(cluster, self)));
   if (mine.some(({ onLeaseLoss }) => onLeaseLoss === 'reboot')) {
     found.push(...checkWatchdogDevice(cluster.watchdog!.device));
   }

@@ -42,6 +42,19 @@ export function unitsStartedBy(unit: UnitProperties): string[] {
 }
 
 /**
+ * Returns the member units of an umbrella unit, which is a unit that exists only to start others.
+ * drivers/keeper/systemd-unit.sh monitors the same members.
+ */
+export async function membersOf(unit: UnitProperties, properties: readonly string[]): Promise<UnitProperties[]> {
+  if (unit['Type'] !== 'oneshot' && !unit['Id']!.endsWith('.target')) return [];
+  const started = unitsStartedBy(unit);
+  const names = unitNamesIn(unit, 'ConsistsOf').filter(
+    (it) => /\.(?:service|target|mount)$/.test(it) && started.includes(it),
+  );
+  return names.length === 0 ? [] : (await querySystemdUnitProperties(names, properties)).units;
+}
+
+/**
  * Returns all units that a boot starts or arms, without following the `managed` ones. It walks forward from the boot targets,
  * because systemd knows the reverse dependencies only of units that are loaded.
  */

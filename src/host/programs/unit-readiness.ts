@@ -10,6 +10,7 @@ import { lastOutputLineAsErrorSuffix } from '../../core/reporting/journal.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';
 import type { ProgramFinding } from './program-finding.js';
 import {
+  membersOf,
   unitNamesIn,
   querySystemdUnitProperties,
   unitsStartedBy,
@@ -61,7 +62,7 @@ export async function checkSystemdUnits(packages: readonly Package[]): Promise<P
           fix: `for details, run: systemctl status ${name}`,
         });
       } else {
-        const members = await membersOf(unit);
+        const members = await membersOf(unit, PROPERTIES);
         found.push(...monitoringFindings(what, unit, members));
         managed.push(...[unit, ...members].map((each) => ({ owner, program, unit: each })));
       }
@@ -84,19 +85,6 @@ export async function checkSystemdUnits(packages: readonly Package[]): Promise<P
     found.push(...timeoutFindings(what, each, defaults));
   }
   return found;
-}
-
-/**
- * Returns the member units of an umbrella unit, which is a unit that exists only to start others.
- * drivers/keeper/systemd-unit.sh monitors the same members.
- */
-async function membersOf(unit: UnitProperties): Promise<UnitProperties[]> {
-  if (unit['Type'] !== 'oneshot' && !unit['Id']!.endsWith('.target')) return [];
-  const started = unitsStartedBy(unit);
-  const names = unitNamesIn(unit, 'ConsistsOf').filter(
-    (it) => /\.(?:service|target|mount)$/.test(it) && started.includes(it),
-  );
-  return names.length === 0 ? [] : (await querySystemdUnitProperties(names, PROPERTIES)).units;
 }
 
 function monitoringFindings(what: string, unit: UnitProperties, members: readonly UnitProperties[]): ProgramFinding[] {
@@ -225,6 +213,8 @@ function timeoutFindings(what: string, { program, unit }: ManagedUnit, defaults:
   return steps.flatMap(([action, verb, setting]): ProgramFinding[] => {
     const text = unit[`${setting}USec`];
     if (text === undefined || text === defaults[`Default${setting}USec`]) return [];
+    // A planned stop leaves the limit to the unit.
+    if (action === 'halt' && program.plannedStopTimeoutMs !== undefined) return [];
     const [unitMs, ownMs] = [durationMs(text), programTimeoutMs(program, action)];
     if (unitMs <= ownMs) return [];
     const isUnlimited = unitMs >= UNLIMITED_MS;
