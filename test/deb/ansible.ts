@@ -17,6 +17,9 @@ const RESOURCES = '    resources:\n';
 
 let controller: AnsibleController;
 
+/** The variables with which `--diff` shows the configuration. */
+const SHOWN = { baton_config_has_secrets: false };
+
 const debFile = ({ shared }: DebianTestSite, version: string): string =>
   join(
     shared,
@@ -57,16 +60,23 @@ export const ANSIBLE_STEPS: Record<string, DebTestStep> = {
     controller.admit(site.beta, '10.77.0.2');
     for (const on of [site.alpha, site.beta]) startCheckedService(on);
     controller.variables['baton_package_file'] = debFile(site, DEB_VERSIONS.first);
-    assert.match((await controller.play(['--check', '--diff'])).text, /would install baton[^]*^\+cluster: shop$/m);
+    const { text } = await controller.play(['--check', '--diff'], SHOWN);
+    assert.match(text, /would install baton[^]*^\+cluster: shop$/m);
     for (const on of [site.alpha, site.beta]) assert.equal(on.run('find /etc /run /usr /var -name "baton*"'), '');
   },
 
-  async 'one playbook turns two empty servers into a serving cluster, and never prints the key'({ alpha, beta, lan }) {
+  async 'one playbook turns two empty servers into a serving cluster, and prints neither the key nor the file'({
+    alpha,
+    beta,
+    lan,
+  }) {
     const { text } = await controller.play(['--diff', '-vvv']);
     lan.run('ping', '-c', '1', '-w', '1', ADDRESS);
     assert.equal(files(alpha), files(beta));
     for (const on of [alpha, beta]) on.run('baton status --check; systemctl is-enabled batond baton-gate');
     for (const form of ['cat', 'base64 -w0']) assert(!text.includes(alpha.run(`${form} /etc/baton/cluster.key`)));
+    assert.doesNotMatch(text, /^\+cluster: shop$/m);
+    for (const on of [alpha, beta]) assert.equal(on.run('stat -c %a /etc/baton/cluster.yaml'), '600');
   },
 
   async 'a second run changes nothing, with or without check mode'() {
@@ -78,7 +88,7 @@ export const ANSIBLE_STEPS: Record<string, DebTestStep> = {
     const { alpha, beta, lan } = site;
     const [before, pids] = [files(alpha), [alpha, beta].map(daemonPid)];
     addResource('{ address: 10.77.0.101, net: public }');
-    assert.match((await controller.play(['--check', '--diff'])).text, /^\+ +- \{ address: 10\.77\.0\.101/m);
+    assert.match((await controller.play(['--check', '--diff'], SHOWN)).text, /^\+ +- \{ address: 10\.77\.0\.101/m);
     assert.equal(files(alpha), before);
     const result = await withoutLoss(site, () => controller.play());
     lan.run('ping', '-c', '1', '-w', '1', '10.77.0.101');
