@@ -58,6 +58,10 @@ export function handleRevisionReport(context: ReconfigContext, node: string, rep
   if (hasTaken && runsRevision(state.file, report.revision)) {
     membership.resendClusterStateToNode(context.membership, context.now, node);
   }
+  if (state.file.isUnshared && !state.isTaking && compareRevisions(report.revision, state.file.revision) === 0) {
+    const { isUnshared: _, ...shared } = state.file;
+    saveRunningConfig(context, shared);
+  }
   if (order > 0) recordCommittedRevision(context, report.revision, report.isOnProbation);
   else if (order === 0 && report.runs && !report.isOnProbation) state.known!.isOnProbation = false;
   return order > 0 || !isDeepEqual(before, report);
@@ -90,7 +94,8 @@ export function activateCommittedRevision(context: ReconfigContext): boolean {
   if (isBehind(context)) return activateKnownRevision(context, known);
   if (file.fallback === undefined || file.leftWith !== undefined) return false;
   if (known.isOnProbation) return rollBackIfNoCoordinator(context, file.fallback);
-  saveRunningConfig(context, { id: file.id, revision: file.revision, ...(file.origin && { origin: file.origin }) });
+  const { id, revision, origin, isUnshared } = file;
+  saveRunningConfig(context, { id, revision, ...(origin && { origin }), ...(isUnshared && { isUnshared }) });
   logEvent(context, { event: 'file', to: 'kept', cause: 'trial-passed', evidence: { number: known.revision.number } });
   return false;
 }
@@ -150,13 +155,13 @@ function activateKnownRevision(
   return true;
 }
 
-function revisionOrigin(
-  { membership: membershipState }: ReconfigContext,
-  revision: Revision,
-): Pick<RunningConfig, 'origin'> {
-  const applied = membership.storedClusterState(membershipState)?.file;
+function revisionOrigin(context: ReconfigContext, revision: Revision): Pick<RunningConfig, 'origin' | 'isUnshared'> {
+  const { cluster, self } = context.env;
+  const applied = membership.storedClusterState(context.membership)?.file;
   if (applied === undefined || compareRevisions(applied, revision) !== 0) return {};
-  return { origin: { by: applied.by, cause: applied.cause, ...(applied.why !== undefined && { why: applied.why }) } };
+  const { by, cause, why } = applied;
+  const isUnshared = by === self.name && cluster.nodes.length > 1 && reachablePeers(context).length === 0;
+  return { origin: { by, cause, ...(why !== undefined && { why }) }, ...(isUnshared && { isUnshared }) };
 }
 
 /**

@@ -38,6 +38,8 @@ export interface DiskConfigStatus {
   state: 'in-force' | 'old' | 'edited';
   /** Whether the file was edited before the active revision was applied, so that it may lack that revision's changes. */
   isOfOlder?: boolean;
+  /** The number of the revision whose text the file holds, if another node's revision has replaced it (rule F16). */
+  droppedRevision?: number;
   /** Whether a daemon that starts now would run this file instead of the cluster's revision. */
   runsAtRestart?: boolean;
 }

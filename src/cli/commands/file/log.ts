@@ -16,7 +16,7 @@ export default class FileLog extends BatonCommand {
     const rows = revisions.map((it) => [
       `${it.number}`,
       it.time?.replace(/\.\d+/, '') ?? '',
-      it.number === 1 ? 'the initial configuration' : revisionOriginText(it),
+      `${it.number === 1 ? 'the initial configuration' : revisionOriginText(it)}${it.isDropped ? ', and dropped' : ''}`,
     ]);
     const columns = [{ title: 'REVISION', align: 'right' as const }, { title: 'ACTIVATED' }, { title: 'ORIGIN' }];
     for (const line of formatTable(columns, rows, colorizerFor(process.stdout).dim)) this.log(line);
