@@ -8,7 +8,7 @@
 # DAEMON is the unit of batond, and is empty if batond is not a service.
 #
 # Exit codes:
-#   start, halt   the exit code of systemctl
+#   start, halt   the exit code of systemctl; 1 if processes of an exclusive unit outlive its stop by STOP_MS
 #   monitor       0: running, or an administrator is restarting it; 3: failed; 75: systemd is restarting it after a crash, or
 #                 does not answer while no failure is known
 #   look          0: part of the unit is still present; 3, with the last line `inactive` or `failed`: it is gone
@@ -255,7 +255,14 @@ do_halt() {
   order stop --job-mode=$mode -- "$unit" $members || return
   [ -n "$is_exclusive" ] && signal_processes TERM $groups || return 0
   say "systemd has stopped $unit, but processes remain in its control group:$pids; waiting for them to exit"
-  while find_processes $groups; do sleep 0.1; done
+  # The unit's own timeout does not cover these processes, and the keeper allows a planned stop up to an hour.
+  read_clock
+  wait_until=$((now + stop_ms))
+  while find_processes $groups; do
+    read_clock
+    [ "$now" -lt $wait_until ] || return 1
+    sleep 0.1
+  done
 }
 
 report_inactive_period() {

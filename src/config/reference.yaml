@@ -405,7 +405,8 @@ packages:
       # KIND.every: How often baton monitors the program. Setting it turns crash detection off. Default: `10s`.
       # KIND.timeout: The time limit for each of the program's commands. Default: `60s`.
       # KIND.startTimeout: The time limit for starting the program. Default: the value of `timeout`.
-      # KIND.stopTimeout: The time limit for stopping the program. Default: the value of `timeout`.
+      # KIND.stopTimeout: The time limit for stopping the program. If a systemd unit has neither this key nor
+      #   `timeout`, a planned stop waits for the unit's own timeout, up to an hour. Default: the value of `timeout`.
       # KIND.monitorTimeout: The time limit for the monitor command. Default: the value of `timeout`.
       # KIND.restarts: How many times baton restarts a failed program on the same node within `restartWindow`. After
       #   that, the package fails over. Default: `0`.

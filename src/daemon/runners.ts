@@ -11,6 +11,7 @@ import { AgentRunner } from '../../drivers/agent/runner.js';
 import { ServiceWatch } from '../../drivers/agent/service-watch.js';
 import { KeeperClient, type KeeperOptions } from '../../drivers/keeper/keeper.js';
 import { monotonicMs } from '../../drivers/linux/runtime/wake-timer.js';
+import { ArmedWatchdogs } from '../../drivers/linux/watchdog/armed-watchdogs.js';
 import { Watchdog } from '../../drivers/linux/watchdog/watchdog.js';
 import { resolveShippedCommand } from '../../drivers/provider/shipped.js';
 import type { Cluster } from '../config/cluster.js';
@@ -19,6 +20,7 @@ import { isSystemdService } from './startup/systemd-notify.js';
 
 interface RunnersOptions extends Pick<KeeperOptions, 'runDir' | 'onError'> {
   watchdog: Cluster['watchdog'];
+  bootId: string;
   take: (input: AgentChannelInput) => void;
   /** Writes an entry to the event log and the daemon's log. */
   tell: (entry: JournalEntry) => void;
@@ -26,8 +28,8 @@ interface RunnersOptions extends Pick<KeeperOptions, 'runDir' | 'onError'> {
 
 export class MainThreadActionRunner {
   readonly keeper: KeeperClient;
+  readonly watchdog: Watchdog;
   readonly #agents: AgentRunner;
-  readonly #watchdog: Watchdog | undefined;
   readonly #checks = new CheckQueue((action, result) => {
     if (result.result === 'passes') this.#services.renew(action);
     this.#take(this.#unknownResults.limit(action, result, monotonicMs()));
@@ -37,9 +39,11 @@ export class MainThreadActionRunner {
   #isKeeperOpen = false;
   readonly #take: RunnersOptions['take'];
 
-  constructor({ tell, watchdog, ...options }: RunnersOptions) {
+  constructor({ tell, watchdog, bootId, ...options }: RunnersOptions) {
     this.#take = options.take;
-    this.#watchdog = watchdog && new Watchdog(watchdog, (trouble) => this.#take({ kind: 'watchdog-changed', trouble }));
+    this.watchdog = new Watchdog(watchdog, new ArmedWatchdogs(options.runDir, bootId), (trouble) =>
+      this.#take({ kind: 'watchdog-changed', trouble }),
+    );
     this.#agents = new AgentRunner(options.take, reserveLauncherOrDirectSpawn);
     this.keeper = new KeeperClient({
       ...options,
@@ -74,7 +78,7 @@ export class MainThreadActionRunner {
     if (action.kind === 'run-agent') this.#agents.run({ ...action, command: resolveShippedCommand(action.command) });
     else if (action.kind === 'end-agent') this.#agents.end(action.id);
     else if (action.kind === 'run-check') this.#checks.add(action);
-    else if (action.kind === 'feed-watchdog' || action.kind === 'disarm-watchdog') this.#watchdog?.perform(action);
+    else if (action.kind === 'feed-watchdog' || action.kind === 'disarm-watchdog') this.watchdog.perform(action);
     else this.keeper.post(action);
   }
 

@@ -5,6 +5,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseMetadata } from '../../drivers/agent/metadata.js';
+import { ArmedWatchdogs } from '../../drivers/linux/watchdog/armed-watchdogs.js';
 import { Watchdog } from '../../drivers/linux/watchdog/watchdog.js';
 import { parseCluster } from '../../src/config/parse.js';
 import { ocfEnvironment } from '../../src/core/placement/ocf.js';
@@ -108,7 +109,9 @@ test("a package's prerequisites list its commands, mount points and users, but n
 test('the watchdog driver never writes to a file that is not a watchdog device', () => {
   const device = join(folder, 'watchdog');
   const errors: unknown[] = [];
-  const watchdog = new Watchdog({ device, timeoutMs: 1000 }, (problem) => errors.push(problem));
+  const watchdog = new Watchdog({ device, timeoutMs: 1000 }, new ArmedWatchdogs(folder, 'boot'), (problem) =>
+    errors.push(problem),
+  );
   watchdog.perform({ kind: 'feed-watchdog', until: null });
   writeFileSync(device, '');
   watchdog.perform({ kind: 'feed-watchdog', until: null });

@@ -45,6 +45,10 @@ const UNITS: Record<string, string> = {
   'needed.service': `[Service]\n${SLEEP}`,
   'client.service': `[Unit]\nRequires=needed.service\n[Service]\n${SLEEP}\n[Install]\nWantedBy=multi-user.target`,
   'bus.service': `[Service]\n${SLEEP}`,
+  'deaf.service': `[Service]\nExecStart=/bin/sh -c '(trap "" TERM; touch /run/deaf; exec sleep infinity) & wait'\nKillMode=process`,
+  'run-disk.mount': '[Mount]\nWhat=/dev/disk/by-label/shared\nWhere=/run/disk\nType=ext4',
+  'run-bound.mount': '[Mount]\nWhat=/etc\nWhere=/run/bound\nType=none\nOptions=bind',
+  'run-nfs.mount': '[Mount]\nWhat=server:/export\nWhere=/run/nfs\nType=nfs',
   'patient.service': `[Service]\n${SLEEP}\nTimeoutStartSec=2min 30s\nTimeoutStopSec=900`,
   // These units are ordered like Debian's open-iscsi.service and haproxy.service.
   'open-iscsi.service': `[Unit]\nDefaultDependencies=no\nWants=network-online.target\nAfter=network-online.target\nConflicts=shutdown.target\nBefore=shutdown.target\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=${waitFor('disk')}\nExecStop=${note('disk')}`,
@@ -340,6 +344,33 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
     return output;
   }
 
+  test('processes that outlive their exclusive unit get only the ordinary timeout', async () => {
+    await succeeds('start', 'deaf.service');
+    await exists('/run/deaf');
+    expect(commandResult(await run('halt', 'deaf.service', { timeoutMs: 300 }))).toBe('here');
+    await succeeds('kill', 'deaf.service');
+  });
+
+  test('the host check and the first start refuse a mount unit only if it writes to a disk that two nodes could mount', async () => {
+    const units = ['disk', 'bound', 'nfs', 'data'].map((name) => `{ systemd: run-${name}.mount }`);
+    const text = clusterFile(units.join(', '))
+      .replace('nodes: { ', 'quorum: none\nnodes: { beta: { public: { primary: eth0, address: 10.77.0.2/24 } }, ')
+      .replace('public: {}', 'public: { heartbeat: public }')
+      .replace('[alpha], exclusive: true', '[alpha, beta], exclusive: false');
+    writeFileSync(join(folder, 'mounts.yaml'), text);
+    const refusedDisks = async (command: string): Promise<unknown> => {
+      const { code, output } = await machine.exec('sh', '-c', `${command} ${folder}/mounts.yaml`);
+      return [code !== 0, output.match(/the disk \S+ of \S+(?= but is not exclusive)/g)];
+    };
+    const refused = [true, ['the disk /dev/disk/by-label/shared of run-disk.mount']];
+    expect(await refusedDisks('baton check --host')).toEqual(refused);
+    expect(await refusedDisks('timeout 60 baton daemon --state-dir /run/fresh --config')).toEqual(refused);
+
+    await sh(`mkdir /run/systemd/system/run-disk.mount.d; cd /run/systemd/system/run-disk.mount.d
+      printf '[Mount]\\nOptions=ro\\n' > ro.conf; systemctl daemon-reload`);
+    expect(await refusedDisks('baton check --host')).toEqual([false, null]);
+  });
+
   test.skipIf(!hasDebianUnits)(
     'baton check --host finds units that start on their own, and its suggested fixes work',
     { tags: 'release' },
@@ -374,10 +405,13 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
         'systemctl disable old.service',
         'old.service of package db stays active when its processes die',
         'set startTimeout of the resource to 150s',
-        'set stopTimeout of the resource to 900s',
       ]) {
         expect(output).toContain(expected);
       }
+      expect(output).not.toContain('set stopTimeout');
+      expect(await checkHost('{ unit: patient.service, timeout: 3m }')).toContain(
+        'set stopTimeout of the resource to 900s',
+      );
 
       await sh(fixes.join('\n'));
       const after = await checkHost(

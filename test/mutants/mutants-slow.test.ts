@@ -32,6 +32,7 @@ const IN_CI = [
   'address-on-both',
   'let-go-before-halt',
   'left-is-enough',
+  'dog-disarmed-by-edit',
   'taken-uncommitted',
   'started-without-offer',
   'standby-routes-superseded',

@@ -11,7 +11,7 @@ import { LAG_CASES } from './lag-case.js';
 import { GATEWAY_CASE } from './recipe/gateway-case.js';
 import { NFS_CASES } from './recipe/nfs-cases.js';
 import { POSTGRESQL_CASE } from './recipe/postgresql-case.js';
-import { WATCHDOG_CASE } from './watchdog-case.js';
+import { WATCHDOG_CASE, WATCHDOG_REMOVED_CASE } from './watchdog-case.js';
 
 const boot: VmCase = {
   name: 'boot',
@@ -39,6 +39,7 @@ export const VM_CASES: readonly (VmCase | RecipeCase)[] = [
   ...LAG_CASES,
   CARRIER_CASE,
   WATCHDOG_CASE,
+  WATCHDOG_REMOVED_CASE,
   FREEZE_CASE,
   ...GATE_CASES,
   HOST_POLICY_CASE,

@@ -34,6 +34,8 @@ export class SimulatedKeeper {
   onInput: (input: KeeperInput | ServicesVanishedInput) => void = () => {};
   /** Notifies the invariant checkers that a command is about to run. */
   onRun: (action: RunProgramAction) => void = () => {};
+  /** Notifies them that the process of a start command has begun. */
+  onBegun: (run: ProgramRun) => void = () => {};
   hadStrays = false;
   readonly uptime: ProgramUptime;
   readonly #clock: Clock;
@@ -179,6 +181,7 @@ export class SimulatedKeeper {
       this.#after(run, 0.9 * Math.min(tookMs, action.withinMs!), () => this.#mount(run, action.mount?.device));
     }
     this.#after(run, SIGNAL_MS, () => {
+      if (run.does === 'start') this.onBegun(run);
       // Even a start that fails may leave a process running.
       if (run.does === 'start' && !mounts) this.#alive.add(run);
       // The start command of a service does not end, so only a fault can keep the service from being up at once.

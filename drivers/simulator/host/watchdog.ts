@@ -9,7 +9,7 @@ import type { Clock } from '../clock.js';
 export class SimulatedWatchdog {
   /** Called when the watchdog expires, to reset the host. */
   onExpired: () => void = () => {};
-  /** The watchdog timeout from the configuration file. */
+  /** The timeout from the latest configuration file that had a watchdog. */
   timeoutMs: Ms = Infinity;
   readonly #clock: Clock;
   #isOpen = false;
@@ -21,6 +21,10 @@ export class SimulatedWatchdog {
 
   get isOpen(): boolean {
     return this.#isOpen;
+  }
+
+  get isArmed(): boolean {
+    return this.#timer?.cancelled === false;
   }
 
   feed(): void {

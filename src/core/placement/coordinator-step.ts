@@ -56,8 +56,8 @@ export function coordinatePlacements(
   const cause = causes[0] ?? 'operator';
   const reasons = Object.fromEntries(
     Object.keys(decided.change).map((name) => {
-      const { cause: its, why } = decided.verdicts[name]!;
-      return [name, { cause: its, text: describeReasons(snapshot, why) }];
+      const { cause: its, why, isUnhurried } = decided.verdicts[name]!;
+      return [name, { cause: its, text: describeReasons(snapshot, why), ...(isUnhurried && { isUnhurried }) }];
     }),
   );
   const change = { ...(overrides === null ? {} : { overrides }), placements, reasons };

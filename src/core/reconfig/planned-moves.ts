@@ -6,7 +6,7 @@
 import type { Ms } from '../base/time.js';
 import { compareVersions, type ClusterState } from '../membership/replication/cluster-state.js';
 import { placementReasons } from '../membership/replication/reasons.js';
-import { causeTraits } from '../reporting/placement-causes.js';
+import { causeTraits, isUnhurriedStop } from '../reporting/placement-causes.js';
 import { isPackageRunningOnOwner } from './proposal.js';
 import type { ReconfigContext, RevisionProbationState, PackageProbationState } from './state.js';
 
@@ -52,6 +52,12 @@ function isPlannedMove(clusterState: ClusterState, name: string, { epoch }: Pack
 export function isInPlannedMove({ packages }: RevisionProbationState, name: string, now: Ms, withinMs: Ms): boolean {
   const since = packages?.[name]?.movingSince ?? null;
   return since !== null && now - since < withinMs;
+}
+
+/** Returns whether the package is ordered to stop for a reason that lets its units take their time (rule R8). */
+export function isInUnhurriedStop(clusterState: ClusterState, name: string): boolean {
+  const [reason] = placementReasons(clusterState, name);
+  return clusterState.placements[name]?.state === 'halt' && reason !== undefined && isUnhurriedStop(reason);
 }
 
 /** Returns the longest time that any one package has spent in planned moves since the cluster became healthy. */

@@ -28,7 +28,7 @@ import { isDisabledByFailure } from '../placement/policies/failed-programs.js';
 import { logEvent, raiseAlarm } from '../reporting/journal.js';
 import { recordCommittedRevision } from './activation.js';
 import { loadConfigText } from './config-transfer.js';
-import { trackPlannedMoves, isInPlannedMove, probationPausedMs } from './planned-moves.js';
+import { trackPlannedMoves, isInPlannedMove, isInUnhurriedStop, probationPausedMs } from './planned-moves.js';
 import {
   failoverCountsOf,
   isClusterStateSettled,
@@ -188,9 +188,12 @@ function evaluateProbation(context: ReconfigContext, clusterState: ClusterState,
     watch.hasPassed = true;
   }
   if (!watch.hasPassed) {
-    if (problem !== null && now - watch.since >= configProbationTimeoutMs(env) && !isAnyBusy(context, clusterState)) {
-      fail(context, watch, problem);
-    }
+    const timeoutMs = configProbationTimeoutMs(env);
+    if (problem === null || now - watch.since < timeoutMs) return;
+    const busy = busyPackages(context, clusterState);
+    // A package whose planned stop has used up the time must still get its turn to start on the next node.
+    if (busy.some((name) => isInUnhurriedStop(clusterState, name))) watch.stoppingAt = now;
+    if (busy.length === 0 && now - (watch.stoppingAt ?? watch.since) >= timeoutMs) fail(context, watch, problem);
   } else if (trial?.confirmMs !== undefined) {
     if (now - watch.since >= trial.confirmMs) fail(context, watch, 'the new configuration was not confirmed in time');
   } else {
@@ -235,14 +238,14 @@ function findHealthProblem(
 }
 
 /**
- * Returns whether a program of a package on probation is starting or stopping. The probation waits for that, because
+ * Returns the packages on probation of which a program is starting or stopping. The probation waits for those, because
  * the program has its own timeout.
  */
-function isAnyBusy(
+function busyPackages(
   { env, now, membership: membershipState }: ReconfigContext,
   { placements, file }: ClusterState,
-): boolean {
-  return file!.trial!.packages.some((name) => {
+): string[] {
+  return file!.trial!.packages.filter((name) => {
     const node = placements[name]?.node;
     const owner = node == null ? null : membership.buildCoordinatorViewOfNode(env, membershipState, now, node);
     return owner?.health === 'alive' && owner.jobs[name]?.isBusy === true;

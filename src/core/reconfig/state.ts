@@ -73,6 +73,8 @@ export interface RevisionProbationState {
   since: Ms;
   /** The time since which the cluster has been healthy. It is null while something is unhealthy. */
   wellSince: Ms | null;
+  /** The latest time after the probation's timeout at which a package was still in a planned stop. */
+  stoppingAt?: Ms;
   hasPassed: boolean;
   /** The packages that were seen running with the new configuration. Absent until the first evaluation. */
   packages?: Record<string, PackageProbationState>;

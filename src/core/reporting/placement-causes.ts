@@ -33,6 +33,8 @@ export interface CauseTraits {
   order?: MoveOrder;
   /** A package that does not run for this cause is kept from running by an operator. */
   isHeld?: true;
+  /** No failover waits for the package to stop, so a healthy unit may take its time (rule R8). */
+  isUnhurried?: true;
 }
 
 export const PLACEMENT_CAUSES = {
@@ -43,6 +45,7 @@ export const PLACEMENT_CAUSES = {
     isRelayed: true,
     isReversible: true,
     order: 'package-move',
+    isUnhurried: true,
   },
   'node-halted': {
     kind: 'planned',
@@ -51,9 +54,10 @@ export const PLACEMENT_CAUSES = {
     isRelayed: true,
     isReversible: true,
     order: 'node-halt',
+    isUnhurried: true,
   },
-  'node-removed': { kind: 'planned', isMove: true, isCommand: true },
-  'node-leaving': { kind: 'planned', isMove: true, isRelayed: true, order: 'stop' },
+  'node-removed': { kind: 'planned', isMove: true, isCommand: true, isUnhurried: true },
+  'node-leaving': { kind: 'planned', isMove: true, isRelayed: true, order: 'stop', isUnhurried: true },
   'node-left': { kind: 'planned', isMove: true, damping: 'limit' },
   failback: {
     kind: 'planned',
@@ -63,13 +67,14 @@ export const PLACEMENT_CAUSES = {
     isReversible: true,
     optional: 'always',
     order: 'failback',
+    isUnhurried: true,
   },
   /** The package's node loses frames on a client network, and another node does not. */
   'lossy-link': { kind: 'planned', isMove: true, isRelayed: true, isReversible: true, optional: 'always' },
   /** An operator has locked the package or its node. */
-  locked: { kind: 'planned', isMove: true, isHeld: true },
+  locked: { kind: 'planned', isMove: true, isHeld: true, isUnhurried: true },
 
-  follows: { kind: 'for-another', isMove: true },
+  follows: { kind: 'for-another', isMove: true, isUnhurried: true },
   /** The package moves away so that another package, which is down, can run on its node. */
   'gives-way': { kind: 'for-another', isMove: true, damping: 'service' },
   /** The package moves so that the packages that depend on it can run too. */
@@ -98,9 +103,9 @@ export const PLACEMENT_CAUSES = {
   'never-placed': { kind: 'planned', isMove: false },
   settled: { kind: 'planned', isMove: false },
   resumed: { kind: 'planned', isMove: false },
-  'cluster-halted': { kind: 'planned', isMove: false, isCommand: true, isHeld: true },
-  'package-halted': { kind: 'planned', isMove: false, isCommand: true, isHeld: true },
-  disabled: { kind: 'planned', isMove: false, isCommand: true },
+  'cluster-halted': { kind: 'planned', isMove: false, isCommand: true, isHeld: true, isUnhurried: true },
+  'package-halted': { kind: 'planned', isMove: false, isCommand: true, isHeld: true, isUnhurried: true },
+  disabled: { kind: 'planned', isMove: false, isCommand: true, isUnhurried: true },
   /** The cluster is in maintenance after `baton cluster halt --keep-packages`, so the package stays where it is. */
   kept: { kind: 'planned', isMove: false, isHeld: true },
   'depends-on': { kind: 'for-another', isMove: false },
@@ -115,6 +120,11 @@ const UNKNOWN_CAUSE: CauseTraits = { kind: 'failure', isMove: true };
 /** Returns the traits of a cause. An unknown cause, from another version of baton, counts as a failure. */
 export function causeTraits(cause: string): CauseTraits {
   return Object.hasOwn(PLACEMENT_CAUSES, cause) ? PLACEMENT_CAUSES[cause as PlacementCause] : UNKNOWN_CAUSE;
+}
+
+/** Returns whether a verdict or a stored reason lets the package's healthy units take their time to stop (rule R8). */
+export function isUnhurriedStop({ cause, isUnhurried }: { cause: string; isUnhurried?: true }): boolean {
+  return isUnhurried ?? causeTraits(cause).isUnhurried ?? false;
 }
 
 export function causesWhere(matches: (traits: CauseTraits) => boolean): PlacementCause[] {

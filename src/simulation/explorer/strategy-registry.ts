@@ -8,6 +8,7 @@ import { Random } from '../../../drivers/simulator/random.js';
 import { BYSTANDER_STRATEGIES } from './aim/bystanders.js';
 import { CONFIG_CHANGE_STRATEGIES } from './aim/config-changes.js';
 import { ELECTION_STRATEGIES } from './aim/elections.js';
+import { EXCLUSIVE_EDIT_STRATEGIES } from './aim/exclusive-edits.js';
 import { FAILOVER_STRATEGIES } from './aim/failovers.js';
 import { FAULTY_PATH_STRATEGIES } from './aim/faulty-paths.js';
 import { FILES_LEFT_STRATEGIES } from './aim/files-left.js';
@@ -63,6 +64,7 @@ export const STRATEGIES: Readonly<Record<string, FaultInjectionStrategy>> = {
   ...FAULTY_PATH_STRATEGIES,
   ...NO_TARGET_STRATEGIES,
   ...SCARCE_ROOM_STRATEGIES,
+  ...EXCLUSIVE_EDIT_STRATEGIES,
 };
 
 const SHARE = 0.2;

@@ -48,6 +48,7 @@ import { hasRequiredCheck, RequiredCheckInvariant } from './required-check.js';
 import { RoutesPreservedInvariant } from './routes-kept.js';
 import { OneScriptAtATimeInvariant } from './scripts-exclusive.js';
 import { SplitBrainResolvesInvariant } from './sign-of-life.js';
+import { SingleInstanceInvariant } from './single-instance.js';
 import { SingleMountInvariant } from './single-mount.js';
 import { SingleOwnerInvariant } from './single-owner.js';
 import { StationaryAddressInvariant } from './stationary-stays.js';
@@ -132,7 +133,11 @@ function simulatorOnlyInvariants(facts: ClusterFacts, lab: SimulatorLab, voterHi
       ? [new ProgramOrderInvariant(facts, lab), new MonitorsRunInvariant(facts)]
       : []),
     ...(facts.cluster.packages.some(({ exclusive }) => exclusive)
-      ? [new SingleMountInvariant(facts, lab), new StrayProgramHandledInvariant(facts, lab)]
+      ? [
+          new SingleMountInvariant(facts, lab),
+          new SingleInstanceInvariant(facts, lab),
+          new StrayProgramHandledInvariant(facts, lab),
+        ]
       : []),
     new ConflictDetectedInvariant(facts, lab),
     new AvailabilityInvariant(facts, lab, voterHistory),

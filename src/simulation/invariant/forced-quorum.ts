@@ -12,7 +12,7 @@ const SAMPLE_EVERY_MS: Ms = 100;
 /** The time, in units of `nodeTimeout`, in which two quorums become one after their links have settled. */
 const REUNION_TIMEOUTS = 3;
 /** The invariants that two quorums cannot keep, because each serves the packages, or reports on them, without the other. */
-const SINGLE_QUORUM_INVARIANTS: readonly InvariantName[] = ['S1', 'S4', 'S9', 'S11', 'S14', 'S19', 'S24'];
+const SINGLE_QUORUM_INVARIANTS: readonly InvariantName[] = ['S1', 'S4', 'S9', 'S11', 'S14', 'S19', 'S24', 'S30'];
 
 /**
  * Rule L14: if an exclusive package ran on two nodes at once after a forced quorum, every node raises the alarm

@@ -75,6 +75,8 @@ export interface PlacementReason {
   text: string;
   /** The node on which the package was before, if it moved. */
   from?: string;
+  /** Set if the package's units may take their time to stop, although `cause` does not say so (rule R8). */
+  isUnhurried?: true;
 }
 
 /** The operator commands that stay in effect until an operator reverses them. */
@@ -329,8 +331,9 @@ function parseReasons(value: unknown): Record<string, PlacementReason> | undefin
   const reasons: Record<string, PlacementReason> = {};
   for (const [key, found] of Object.entries(value)) {
     if (!isRecord(found)) continue;
-    const { cause, text, from } = found;
-    if (isText(cause) && isText(text)) reasons[key] = { cause, text, ...(isText(from) && { from }) };
+    const { cause, text, from, isUnhurried } = found;
+    if (!isText(cause) || !isText(text)) continue;
+    reasons[key] = { cause, text, ...(isText(from) && { from }), ...(isUnhurried === true && { isUnhurried }) };
   }
   return reasons;
 }

@@ -81,13 +81,13 @@ function withoutTexts(clusterState: ClusterState, isChosen: (name: string) => bo
 }
 
 function toStoredReason(
-  { cause, text }: PlacementReason,
+  { cause, text, isUnhurried }: PlacementReason,
   former: Placement | undefined,
   { node }: Placement,
 ): PlacementReason {
   const from = former?.node ?? null;
   const short = text.length > TEXT_MAX ? `${text.slice(0, TEXT_MAX - 3)}...` : text;
-  return { cause, text: short, ...(from !== null && from !== node && { from }) };
+  return { cause, text: short, ...(from !== null && from !== node && { from }), ...(isUnhurried && { isUnhurried }) };
 }
 
 /** Returns a function that gives the key of a reason in `known`, and adds the reason under a free key if it is new. */

@@ -8,7 +8,7 @@ import type { Ms } from '../../base/time.js';
 import * as membership from '../../membership/membership.js';
 import { logEvent } from '../../reporting/journal.js';
 import { chooseBestNode } from '../candidates/choice.js';
-import { totalMoveDelayFromProgramsMs } from '../programs.js';
+import { shutdownLimitsCountFrom, totalMoveDelayFromProgramsMs } from '../programs.js';
 import { buildClusterSnapshot } from '../snapshot.js';
 import type { PlacementStageContext } from '../state.js';
 import { totalMoveDelayFromDrainsMs } from './relayed-move.js';
@@ -32,7 +32,7 @@ export function finishNodeStopAfterHandovers(context: PlacementStageContext): vo
   if (leaving === null || leaving.mayGo) return;
   const { cluster } = context.env;
   const delayMs = totalMoveDelayFromProgramsMs(cluster) + totalMoveDelayFromDrainsMs(cluster);
-  const late = now - leaving.since >= DEPARTURE_TIMEOUT_MS + delayMs;
+  const late = now - shutdownLimitsCountFrom(context.env, leaving.since) >= DEPARTURE_TIMEOUT_MS + delayMs;
   const open = leaving.packages.filter((name) => isAwaitingHandover(context, name));
   if (!late && (open.length > 0 || membership.isStillNeededByPeers(context.env, context.membership, now))) return;
   leaving.mayGo = true;

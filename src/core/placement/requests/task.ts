@@ -28,7 +28,7 @@ import {
 import { maxMoveDelayFromDrainsMs } from '../planned-moves/relayed-move.js';
 import { describeUnrelayedMoves, noteSourceObstacle } from '../planned-moves/unrelayed-moves.js';
 import { whyDisabledByFailure, mustDisableFailedPackage, findIncompleteStop } from '../policies/failed-programs.js';
-import { maxMoveDelayFromProgramsMs } from '../programs.js';
+import { maxDelayFromPlannedStopsMs, maxMoveDelayFromProgramsMs } from '../programs.js';
 import type { ClusterSnapshot, Refusal, RequestPlan, OperatorRequestTask, PlacementStageContext } from '../state.js';
 import { explainConfusedName } from './confused-names.js';
 import { packageStopsAndStartsInPlan } from './dry-run.js';
@@ -54,7 +54,7 @@ export function taskTimeoutMs(
   const affected = named ? dependencyGroup(packages, named) : packages;
   return affected.reduce(
     (sum, pkg) => sum + maxMoveDelayFromProgramsMs(pkg),
-    baseMs + waitMs + maxMoveDelayFromDrainsMs(affected),
+    baseMs + waitMs + maxMoveDelayFromDrainsMs(affected) + maxDelayFromPlannedStopsMs(affected),
   );
 }
 

@@ -3,7 +3,7 @@
 import type { Cluster } from '../../../config/cluster.js';
 import type { Ms } from '../../base/time.js';
 import { totalMoveDelayFromDrainsMs } from '../../placement/planned-moves/relayed-move.js';
-import { totalMoveDelayFromProgramsMs } from '../../placement/programs.js';
+import { maxDelayFromPlannedStopsMs, totalMoveDelayFromProgramsMs } from '../../placement/programs.js';
 
 /** Returns the longest time to wait for other nodes to take over the packages, and for their connections to drain. */
 export function handoverTimeoutMs(cluster: Cluster): Ms {
@@ -16,4 +16,9 @@ export function handoverTimeoutMs(cluster: Cluster): Ms {
  */
 export function stopTimeoutMs(cluster: Cluster): Ms {
   return handoverTimeoutMs(cluster) + totalMoveDelayFromProgramsMs(cluster) + 2000;
+}
+
+/** Returns the longest time that a stop can take, including the slow stops of units that suspend its limit. */
+export function longestStopMs(cluster: Cluster): Ms {
+  return stopTimeoutMs(cluster) + maxDelayFromPlannedStopsMs(cluster.packages);
 }

@@ -12,6 +12,7 @@ import type { NodeNet } from '../../../config/cluster.js';
 import type { KernelNetworkChange } from '../../action.js';
 import type { Ms } from '../../base/time.js';
 import { hasConfiguredNic, configuredNicNames } from '../../health/interfaces/nic-index.js';
+import { shutdownLimitsCountFrom } from '../../placement/programs.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { hasReleasedAllPackages } from '../floating/floating.js';
@@ -73,16 +74,18 @@ export function endHandoverIfDue({ env, state, now, servingPermission }: Takeove
   const { stopping } = state;
   if (stopping?.phase !== 'leaving') return;
   const mayGo = servingPermission.mayGo && !isRelayDelayingStop(state, now);
-  if (mayGo || now - stopping.since >= handoverTimeoutMs(env.cluster)) stopping.phase = 'surrendering';
+  const isLate = now - shutdownLimitsCountFrom(env, stopping.since) >= handoverTimeoutMs(env.cluster);
+  if (mayGo || isLate) stopping.phase = 'surrendering';
 }
 
 /** Advances an orderly stop or restart to its next phase, if it is ready. */
 export function advanceDaemonShutdown(context: TakeoverContext): void {
-  const { state, now } = context;
+  const { env, state, now } = context;
   if (state.restartBy !== undefined) restartIfDue(context);
   const { stopping } = state;
   if (stopping === null || stopping.phase === 'done') return;
-  if (now - stopping.since >= stopTimeoutMs(context.env.cluster)) return exitDaemon(context, stopping, 1);
+  const isOverdue = now - shutdownLimitsCountFrom(env, stopping.since) >= stopTimeoutMs(env.cluster);
+  if (isOverdue) return exitDaemon(context, stopping, 1);
   if (stopping.phase === 'surrendering' && hasReleasedAllPackages(context)) stopping.phase = 'failing-back';
   if (stopping.phase === 'failing-back') failBackToPrimaries(context, stopping);
   if (stopping.phase === 'announcing' && now >= stopping.exitAt) exitDaemon(context, stopping, 0);
@@ -218,9 +221,10 @@ function exitDaemon(context: TakeoverContext, stopping: DaemonShutdownProgress, 
 }
 
 /** Returns the time at which the stop must be advanced next, or Infinity if no stop is in progress. */
-export function nextShutdownStepAt({ cluster }: TakeoverContext['env'], stopping: DaemonShutdownProgress | null): Ms {
+export function nextShutdownStepAt(env: TakeoverContext['env'], stopping: DaemonShutdownProgress | null): Ms {
   if (stopping === null || stopping.phase === 'done') return Infinity;
-  const latest = stopping.since + stopTimeoutMs(cluster);
-  if (stopping.phase === 'leaving') return stopping.since + handoverTimeoutMs(cluster);
+  const since = shutdownLimitsCountFrom(env, stopping.since);
+  const latest = since + stopTimeoutMs(env.cluster);
+  if (stopping.phase === 'leaving') return since + handoverTimeoutMs(env.cluster);
   return stopping.phase === 'announcing' ? Math.min(stopping.exitAt, latest) : latest;
 }

@@ -34,6 +34,7 @@ export function applyInputToPrograms(context: TakeoverContext, input: Input): vo
   switch (input.kind) {
     case 'started':
       for (const run of input.runs ?? []) addRun(ensureProgramState(programs, run.package), { ...run });
+      if (input.armedWatchdogMs !== undefined) context.state.watchdog.timeoutMs = input.armedWatchdogMs;
       return markProgramsToProbeAtStartup(context);
     case 'program-changed':
       return handleRunChanged(context, input.run);

@@ -69,6 +69,10 @@ export interface TrackedProgramRun extends ProgramRun {
    * has stopped.
    */
   deviceCheck?: ProgramProbeRecord;
+  /** On a planned stop: the time from which it counts as slow. */
+  slowAt?: Ms;
+  /** On a planned stop of a node without a lease: the time at which it is ended, unless the lease returns. */
+  unleasedUntil?: Ms;
 }
 
 /** The monitors that follow a program's start or the exit of its process, until it is known to work or to have failed. */
@@ -109,8 +113,11 @@ export interface StrayInstance {
 }
 
 export interface WatchdogState {
+  /** Whether the driver has confirmed that the watchdog would reset the node. */
   isArmed: boolean;
   feedAt: Ms;
+  /** The timeout of a watchdog that this or an earlier daemon may have armed. It is absent once that is disarmed. */
+  timeoutMs?: Ms;
 }
 
 /** The state of one package's programs on this node. */
