@@ -6,7 +6,6 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { compilerFlags, labProgramPath } from '../drivers/namespaces/lab-program.js';
-import { isOlderVersion } from '../src/host/platform.js';
 import { PackagingError } from './packaging-error.js';
 import type { TargetNode } from './target-node.js';
 import { requireTools, runTool } from './tools.js';
@@ -36,24 +35,16 @@ export function compileForArm64(root: string, home: string, { prefix }: TargetNo
   const { cflags, ldflags } = compilerFlags();
   const compile = (output: string, args: readonly string[]): void =>
     void runTool(COMPILER, [...cflags, ...ldflags, '-pthread', '-o', join(home, output), ...args], { cwd: root });
-  // A Node that uses shared libraries has their headers next to its own directory, or in the distribution's.
-  const headers = [join(prefix, 'include/node'), join(prefix, 'include'), '/usr/include/x86_64-linux-gnu'];
   const { targets } = JSON.parse(readFileSync(join(root, 'binding.gyp'), 'utf8')) as { targets: GypTarget[] };
   for (const target of targets) {
     const args = [...(target.cflags ?? []), ...(target.ldflags ?? []), ...target.sources];
     const output = `build/Release/${target.target_name}`;
     if (target.type === 'executable') compile(output, args);
-    else compile(`${output}.node`, ['-shared', ...headers.flatMap((folder) => ['-idirafter', folder]), ...args]);
+    else compile(`${output}.node`, ['-shared', '-idirafter', join(prefix, 'include/node'), ...args]);
   }
   for (const name of ['prober', 'line'] as const) {
     const folder = `drivers/namespaces/${name}`;
     const sources = readdirSync(join(root, folder)).filter((file) => file.endsWith('.c'));
     compile(relative(root, labProgramPath(name)), ['-pie', ...sources.sort().map((file) => join(folder, file))]);
   }
-}
-
-/** Returns the binaries' dependency, which dpkg-shlibdeps cannot find without arm64 packages. They link only against glibc. */
-export function arm64Libraries(binaries: readonly string[]): string {
-  const versions = runTool('readelf', ['--version-info', ...binaries]).match(/(?<=GLIBC_)\d[\d.]*/g) ?? [];
-  return `libc6 (>= ${versions.reduce((newest, it) => (isOlderVersion(newest, it) ? it : newest), '0')})`;
 }

@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { mkdirSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { arm64Libraries } from './arm64.js';
+import { arm64Libraries } from './arm64-node.js';
 import { debianChangelogText, debianControlText } from './control.js';
 import { DOC, readScript, reproducibleEnvironment, unpackedDirectory, withStagedTree } from './package.js';
 import type { BuildOptions, Layout, StagedTree } from './package.js';

@@ -5,6 +5,7 @@
 
 import { existsSync, readdirSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { arm64OpenSslVersion } from './arm64-node.js';
 import type { BundledComponent } from './copyright.js';
 import { PackagingError } from './packaging-error.js';
 import type { TargetNode } from './target-node.js';
@@ -58,6 +59,8 @@ function stripIfHarmless(path: string): void {
 export function embedNode(tree: PackageTree, home: string, node: TargetNode): string[] {
   const program = join(home, 'bin/node');
   tree.copy(node.executable, program, EXECUTABLE_MODE);
+  // Such a Node has no private libraries, and the build machine's tools cannot examine it.
+  if (node.isCrossBuild) return [];
   const added = privateLibraries(node.executable).flatMap(({ soname, path }) => {
     if (path === null) return [];
     tree.write(join(home, 'lib', soname), withoutPrefix(readFileSync(path), node.prefix));
@@ -114,13 +117,18 @@ function condaLicenses(node: TargetNode): BundledComponent[] {
     });
 }
 
-/** Returns the OpenSSL that is linked into the binary, as in a build from nodejs.org, or nothing if it is a shared library. */
-function builtInOpenSsl(node: TargetNode): BundledComponent[] {
+/** Returns the version of the OpenSSL that is linked into the binary, or null if it is a shared library. */
+function builtInOpenSslVersion(node: TargetNode): string | null {
+  if (node.isCrossBuild) return arm64OpenSslVersion(node);
   const question = 'JSON.stringify([process.versions.openssl, process.config.variables.node_shared_openssl])';
   const [build, isShared] = JSON.parse(runTool(node.executable, ['-p', question])) as [string, boolean];
-  if (isShared) return [];
   // Some builds add a suffix, as in 3.0.15+quic, which no advisory names.
-  const version = build.split('+')[0]!;
+  return isShared ? null : build.split('+')[0]!;
+}
+
+function builtInOpenSsl(node: TargetNode): BundledComponent[] {
+  const version = builtInOpenSslVersion(node);
+  if (version === null) return [];
   return [
     {
       name: 'openssl',
@@ -133,10 +141,19 @@ function builtInOpenSsl(node: TargetNode): BundledComponent[] {
   ];
 }
 
+const isFromConda = ({ prefix }: TargetNode): boolean => existsSync(join(prefix, 'conda-meta'));
+
+const licensePlaces = ({ prefix }: TargetNode): string[] =>
+  ['LICENSE', 'share/doc/node/LICENSE', 'share/doc/nodejs/LICENSE'].map((place) => join(prefix, place));
+
+export function hasLicense(node: TargetNode): boolean {
+  return isFromConda(node) || licensePlaces(node).some((place) => existsSync(place));
+}
+
 /** Returns the license texts for everything that `embedNode` adds. Throws a `PackagingError` if one is missing. */
 export function nodeLicenses(node: TargetNode): BundledComponent[] {
-  if (existsSync(join(node.prefix, 'conda-meta'))) return condaLicenses(node);
-  const places = ['LICENSE', 'share/doc/node/LICENSE', 'share/doc/nodejs/LICENSE'].map((it) => join(node.prefix, it));
+  if (isFromConda(node)) return condaLicenses(node);
+  const places = licensePlaces(node);
   const found = places.find((place) => existsSync(place));
   if (found === undefined) {
     throw new PackagingError(

@@ -1,6 +1,6 @@
 /** Assembles the file tree that the Debian package and the RPM package share. */
 
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, mkdtempDisposableSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { MINIMUM_VERSIONS } from '../src/host/platform.js';
@@ -57,23 +57,20 @@ export async function withStagedTree(
   if (!existsSync(join(root, RAW_SOCKET_PATH))) {
     throw new PackagingError('the optional dependency raw-socket is not installed. Run: npm ci');
   }
-  // raw-socket works only with the version of Node that it was compiled for. Without it, baton runs the ping program.
+  // node-gyp cannot compile raw-socket in a cross build. Without it, baton runs the ping program.
   const libraries = runtimeLibraries(readJson<NpmLockFile>(root, 'package-lock.json')).filter(
     ({ folder }) => !node.isCrossBuild || folder !== RAW_SOCKET_PATH,
   );
-  const scratch = mkdtempSync(join(tmpdir(), 'baton-package-'));
-  try {
-    const tree = new PackageTree(join(scratch, 'tree'));
-    addLicenses(tree, options, layout, libraries);
-    const binaries = await addRuntime(tree, unpackedDirectory(layout), root, libraries, node, scratch);
-    addSystemFiles(tree, root, layout, scratch);
-    addManPages(tree, root, release);
-    addDocs(tree, root);
-    if (options.compression === 'xz') console.error('Compressing, which takes a minute or two ...');
-    return pack({ tree, scratch, ...binaries });
-  } finally {
-    rmSync(scratch, { recursive: true, force: true });
-  }
+  using temporary = mkdtempDisposableSync(join(tmpdir(), 'baton-package-'));
+  const scratch = temporary.path;
+  const tree = new PackageTree(join(scratch, 'tree'));
+  addLicenses(tree, options, layout, libraries);
+  const binaries = await addRuntime(tree, unpackedDirectory(layout), root, libraries, node, scratch);
+  addSystemFiles(tree, root, layout, scratch);
+  addManPages(tree, root, release);
+  addDocs(tree, root);
+  if (options.compression === 'xz') console.error('Compressing, which takes a minute or two ...');
+  return pack({ tree, scratch, ...binaries });
 }
 
 const readText = (root: string, path: string): string => readFileSync(join(root, path), 'utf8');

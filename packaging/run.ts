@@ -1,6 +1,6 @@
 /**
- * `npm run package:deb` and `npm run package:rpm` build one package. `npm run package` builds both and, on amd64, the
- * Debian package for arm64, and writes their checksums. Each prints the paths of its files.
+ * `npm run package:deb` and `npm run package:rpm` build one package. `npm run package` builds both, and writes
+ * their checksums. Each prints the paths of its files.
  */
 
 import { spawnSync } from 'node:child_process';
@@ -17,14 +17,7 @@ import { buildDebianPackage } from './deb.js';
 import type { BuildOptions } from './package.js';
 import { PackagingError } from './packaging-error.js';
 import { buildRpmPackage } from './rpm.js';
-import {
-  crossBuildNode,
-  describeNode,
-  provideSupportedNode,
-  selectBestNode,
-  selectNode,
-  type TargetNode,
-} from './target-node.js';
+import { describeNode, selectArm64Node, selectNode } from './target-node.js';
 import { requireTools } from './tools.js';
 
 const FORMATS = {
@@ -32,14 +25,12 @@ const FORMATS = {
     title: 'Debian',
     tools: { 'dpkg-deb': 'dpkg', 'dpkg-shlibdeps': 'dpkg-dev' },
     validVersion: /^\d[\da-z.+~-]*-[\da-z.+~]+$/i,
-    ownerQuery: ['dpkg', '--search'],
     build: buildDebianPackage,
   },
   rpm: {
     title: 'RPM',
     tools: { rpmbuild: 'rpm' },
     validVersion: /^\d[\w.+~]*-[\w.+~]+$/,
-    ownerQuery: ['rpm', '-qf'],
     build: buildRpmPackage,
   },
 } as const;
@@ -81,31 +72,20 @@ function buildOptionsFromArgs(args: string[]): [FormatName, BuildOptions][] {
   const root = fileURLToPath(packageRoot());
   const ofCommit = releaseFromGit(root);
   const out = writableFolder(outFlag);
-  const optionsFor = (name: FormatName, node: TargetNode): [FormatName, BuildOptions] => {
+  const choice = named === undefined || named === 'system' ? named : fromCaller(named);
+  const node = wantsCrossBuild(flags['arch']) ? selectArm64Node(choice) : selectNode(choice);
+  return names.map((name) => {
     const release = { ...ofCommit, version: flags[`${name}-version`] ?? ofCommit.version };
     return [name, { root, release, node, out, compression }];
-  };
-  const crossBuilds = wantsCrossBuild(flags) ? [optionsFor('deb', crossBuildNode())] : [];
-  if (crossBuilds.length > 0 && selection !== 'all') return crossBuilds;
-  const given = named === undefined || named === 'system' ? named : fromCaller(named);
-  const choice = given ?? (selection === 'all' ? provideSupportedNode() : undefined);
-  const nativeBuilds = names.map((name) => {
-    const [tool, query] = FORMATS[name].ownerQuery;
-    const isInstalled = (path: string): boolean => spawnSync(tool, [query, path]).status === 0;
-    return optionsFor(name, choice === undefined ? selectBestNode(isInstalled) : selectNode(choice, isInstalled));
   });
-  return [...nativeBuilds, ...crossBuilds];
 }
 
 /** Returns whether to build for arm64 on amd64. Throws `PackagingError` if that is wanted but impossible. */
-function wantsCrossBuild({ arch, node = 'system' }: Record<string, string | undefined>): boolean {
+function wantsCrossBuild(arch: string | undefined): boolean {
   const own = process.arch === 'x64' ? 'amd64' : process.arch;
-  if (selection === 'all' ? own !== 'amd64' : (arch ?? own) === own) return false;
-  if (arch !== undefined && (arch !== 'arm64' || own !== 'amd64')) {
+  if (arch === undefined || arch === own) return false;
+  if (arch !== 'arm64' || own !== 'amd64') {
     throw new PackagingError(`cannot build for "${arch}" on ${own}. The only cross build is for arm64 on amd64.`);
-  }
-  if (arch !== undefined && node !== 'system') {
-    throw new PackagingError("a cross build uses the server's Node.js. To embed one, build on an arm64 machine.");
   }
   requireArm64Tools();
   return true;
@@ -148,10 +128,8 @@ function releaseFromGit(root: string): Release {
 async function build(name: FormatName, options: BuildOptions): Promise<string> {
   console.error(describeNode(options.node));
   const endOfLife = describeNodeEndOfLife(options.node.version, new Date());
-  if (endOfLife !== null && !options.node.isCrossBuild) {
-    console.error(
-      `${script}: warning: ${endOfLife}. For production, name a supported version with --node PATH, or install micromamba and omit --node so that the build downloads one.`,
-    );
+  if (endOfLife !== null) {
+    console.error(`${script}: warning: ${endOfLife}. For production, name a supported version with --node PATH.`);
   }
   const file = await FORMATS[name].build(options);
   console.log(file);

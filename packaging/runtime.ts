@@ -58,8 +58,10 @@ export async function addRuntime(
   runTool(node.isCrossBuild ? ARM64_STRIP : 'strip', ['--strip-unneeded', '--remove-section=.comment', ...own]);
   for (const path of own.filter((it) => it.endsWith('.node'))) chmodSync(path, PLAIN_MODE);
   if (!node.isCrossBuild) assertBuiltForNode(home);
-  // The server's Node may have another V8 than the build machine's, so the installation script writes the code cache.
-  if (!node.isEmbedded) for (const path of paths.filter((it) => it.endsWith('.v8'))) rmSync(join(home, path));
+  // Only the Node that will run baton can write its code cache. In these cases, the installation script does that.
+  if (!node.isEmbedded || node.isCrossBuild) {
+    for (const path of paths.filter((it) => it.endsWith('.v8'))) rmSync(join(home, path));
+  }
   const binaries = [...own, ...ofNode, ...(node.isEmbedded ? [join(home, 'bin/node')] : [])];
   return { binaries, sonames: ofNode.map((path) => basename(path)) };
 }

@@ -1,9 +1,10 @@
 home=#HOME#
 
 # A V8 code cache works only with the version of Node that wrote it, and batond starts more slowly without one. A
-# package that uses the system's Node therefore writes its cache here, and again whenever Node is upgraded.
+# package that uses the system's Node therefore writes its cache here, and again whenever Node is upgraded. So does
+# a package that was built on another architecture, which has no cache.
 write_code_cache() {
-  [ -L "$1/bin/node" ] || return 0
+  [ -L "$1/bin/node" ] || [ -z "$(find "$1/dist/bundles" -name '*.v8')" ] || return 0
   (cd "$1" && umask 022 && bin/node -e "import('./bin/bundle.mjs').then(({ precompile }) => precompile())") ||
     echo "baton: The code cache could not be written, so batond will start more slowly." >&2
 }

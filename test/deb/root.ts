@@ -12,12 +12,14 @@ import { packageRoot } from '../../src/config/version.js';
 const BUILDER = fileURLToPath(new URL('dist/packaging/run.js', packageRoot()));
 /** `DebianTestSite` needs these on every server, in addition to apt and baton's dependencies. */
 const ON_A_SERVER = ['systemd-sysv', 'dbus', 'openssh-server', 'sudo', 'bsdutils'];
+/** Some tests copy Node to a server, or install a package without its dependencies. */
+const FOR_NODE = ['libatomic1'];
 const CACHE = join(homedir(), '.cache/baton/debian');
 const BOOTSTRAP = '[ -d "$0" ] || { rm -rf --one-file-system "$0.new"; mmdebstrap "$@" "$0.new"; mv "$0.new" "$0"; }';
 
 /** Returns a directory that holds this Debian release with these additional packages. It is cached for later runs. */
 export function debianRoot(suite: string, packages: readonly string[], options: readonly string[] = []): string {
-  const include = `--include=${[...ON_A_SERVER, ...DEBIAN_DEPENDS, ...packages].join()}`;
+  const include = `--include=${[...ON_A_SERVER, ...FOR_NODE, ...DEBIAN_DEPENDS, ...packages].join()}`;
   return bootstrap(suite, ['--variant=apt', '--format=directory', include, ...options]);
 }
 
@@ -45,8 +47,8 @@ export function buildDeb(version: string, out: string, node?: string): string {
   return build(['--deb-version', version], out, node);
 }
 
-export function buildArm64Deb(version: string, out: string): string {
-  return build(['--arch', 'arm64', '--deb-version', version], out);
+export function buildArm64Deb(version: string, out: string, node: string): string {
+  return build(['--arch', 'arm64', '--deb-version', version], out, node);
 }
 
 export function buildRpm(version: string, out: string, node?: string): string {

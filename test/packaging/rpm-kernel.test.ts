@@ -1,7 +1,7 @@
 /** Builds the RPM package, unpacks it and runs the unpacked baton. `npm run test:deb -- rpm` installs and upgrades it. */
 
 import { execFileSync, spawnSync } from 'node:child_process';
-import { readdirSync } from 'node:fs';
+import { readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { buildCommit } from '../../src/config/version.js';
@@ -12,7 +12,6 @@ import { expectHardened } from './hardening.js';
 
 const hasRpm = spawnSync('rpmbuild', ['--version']).status === 0;
 /** Embedding Node takes longer, so it is done only if the tests do not run on the system's Node. */
-const usesSystemNode = process.execPath === '/usr/bin/node';
 
 describe.skipIf(!hasRpm)('the RPM package (needs rpm)', { timeout: 60_000 }, () => {
   let folder: string;
@@ -24,8 +23,7 @@ describe.skipIf(!hasRpm)('the RPM package (needs rpm)', { timeout: 60_000 }, () 
 
   beforeAll(() => {
     folder = createTempDirectory('rpm');
-    const node = usesSystemNode ? 'system' : process.execPath;
-    const args = ['dist/packaging/run.js', 'rpm', '--node', node, '--compression', 'none', '--out', folder];
+    const args = ['dist/packaging/run.js', 'rpm', '--compression', 'none', '--out', folder];
     const { status, stdout, stderr } = spawnSync(process.execPath, args, { encoding: 'utf8' });
     expect(status, stderr).toBe(0);
     [file, messages] = [stdout.trim(), stderr];
@@ -56,10 +54,35 @@ describe.skipIf(!hasRpm)('the RPM package (needs rpm)', { timeout: 60_000 }, () 
   });
 
   test('it records the version of Node, and the build warns if that is past its end of life', () => {
-    const version = process.versions.node;
-    if (usesSystemNode) expect(query('--requires')).toContain(`nodejs >= 1:${Number.parseInt(version, 10)}`);
-    else expect(query('--provides')).toContain(`bundled(nodejs) = ${version}`);
+    const version = output(join(folder, 'usr/libexec/baton/unpacked/bin/node'), '-p', 'process.versions.node').trim();
+    expect(query('--provides')).toContain(`bundled(nodejs) = ${version}`);
     expect(messages.includes('end of life')).toBe(describeNodeEndOfLife(version, new Date()) !== null);
+  });
+
+  test('it requires exactly those libraries of Node that it does not contain', () => {
+    const files = output(
+      'find',
+      join(folder, 'usr/libexec/baton/unpacked'),
+      '-name',
+      'node',
+      '-o',
+      '-name',
+      'lib*.so*',
+      '-type',
+      'f',
+    )
+      .trim()
+      .split('\n');
+    const needed = new Set(
+      output('readelf', '--dynamic', ...files.filter((path) => statSync(path).isFile())).match(
+        /(?<=\(NEEDED\).*\[)[^\]]+/g,
+      ),
+    );
+    expect(needed).toContain('libc.so.6');
+    for (const library of needed) {
+      const isRequired = query('--requires').some((it) => it.startsWith(`${library}(`));
+      expect(isRequired, library).toBe(!files.some((path) => path.endsWith(`/${library}`)));
+    }
   });
 
   test('the unpacked baton names the commit of the build', () => {
@@ -69,9 +92,12 @@ describe.skipIf(!hasRpm)('the RPM package (needs rpm)', { timeout: 60_000 }, () 
     );
   });
 
-  test('the unpacked baton runs a scenario, and its installation script writes a code cache', () => {
+  test('the unpacked baton runs a scenario, and its installation script writes a missing code cache', () => {
     const home = join(folder, 'usr/libexec/baton/unpacked');
     const script = `. ${process.cwd()}/packaging/scripts/copies.sh; write_code_cache ${home}`;
+    for (const name of readdirSync(join(home, 'dist/bundles'))) {
+      if (name.endsWith('.v8')) rmSync(join(home, 'dist/bundles', name));
+    }
     output('sh', '-ec', script);
     expect(readdirSync(join(home, 'dist/bundles'))).toContain(`engine.${process.arch}.v8`);
     const scenario = output(join(home, 'bin/node'), join(home, 'bin/baton.js'), 'scenario', 'run', 'cable-pulled');

@@ -1,8 +1,11 @@
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { debianControlText } from '../../packaging/control.js';
 import { withoutPrefix } from '../../packaging/embedded-node.js';
-import { defaultNode, isFitForRelease, selectNode, type TargetNode } from '../../packaging/target-node.js';
+import { selectArm64Node, selectNode, whyNotEmbeddable, type TargetNode } from '../../packaging/target-node.js';
 import { MINIMUM_VERSIONS } from '../../src/host/platform.js';
+import { directoryForTest } from '../kit/scoped-directory.js';
 
 const now = new Date('2026-12-01');
 const embedded = (version: string, isFromDistribution = false): TargetNode => ({
@@ -16,31 +19,39 @@ const system = (version: string): TargetNode => ({ ...embedded(version, true), i
 
 describe("the choice of the package's Node", () => {
   test.each([
-    ['the distribution has none', embedded('20.1.0'), null, true],
-    ["the distribution's is supported", embedded('24.1.0'), system('22.1.0'), false],
-    ["the distribution's is past its end of life", embedded('24.1.0'), system('20.1.0'), true],
-    ["only the distribution's is available", embedded('20.1.0', true), system('20.1.0'), false],
-  ])('whether Node is embedded by default if %s', (_, running, ofSystem, isEmbedded) =>
-    expect(defaultNode(running, ofSystem, now).isEmbedded).toBe(isEmbedded),
-  );
+    { files: ['LICENSE', 'include/node/node.h'], obstacle: null },
+    { files: ['include/node/node.h'], obstacle: 'its license file is missing' },
+    { files: ['LICENSE'], obstacle: 'its headers are missing' },
+  ])('the obstacle to embedding a Node with $files is: $obstacle', ({ files, obstacle }) => {
+    const prefix = directoryForTest('node');
+    for (const path of files.map((file) => join(prefix, file))) {
+      mkdirSync(dirname(path), { recursive: true });
+      writeFileSync(path, '');
+    }
+    expect(whyNotEmbeddable({ ...embedded('26.1.0'), prefix, executable: '/bin/true' })).toBe(obstacle);
+  });
+
+  test("a distribution's Node is never embedded", () =>
+    expect(whyNotEmbeddable(embedded('26.1.0', true))).toContain('other files of this distribution'));
 
   test.each([
-    ['a supported Node', embedded('24.1.0'), true],
-    ['a Node past its end of life', embedded('20.1.0'), false],
-    ["a distribution's Node", embedded('24.1.0', true), false],
-  ])('whether a release may embed %s', (_, node, isFit) => expect(isFitForRelease(node, now)).toBe(isFit));
+    [undefined, 'the arm64 package contains Node.js'],
+    ['system', 'the arm64 package contains Node.js'],
+    ['/etc', '/etc/bin/node does not exist'],
+    ['/etc/passwd', 'is not a program for arm64'],
+  ])('a cross build refuses --node %s', (path, message) => expect(() => selectArm64Node(path)).toThrow(message));
 
   test.each(['/nonexistent', '/bin/true', '/etc'])('--node %s is refused', (path) =>
-    expect(() => selectNode(path, () => false)).toThrow('is not a Node.js that runs on this machine'),
+    expect(() => selectNode(path)).toThrow('is not a Node.js that runs on this machine'),
   );
 });
 
 test("the Debian metadata names the version of Node, and depends on the system's only if none is embedded", () => {
   const control = (node: TargetNode): string =>
     debianControlText({ version: '1-1', maintainer: 'A <a@example.org>', date: now }, node, 'amd64', 'libc6', 1);
-  expect(control(embedded('24.1.0'))).toMatch(/^Node-Version: 24\.1\.0$/m);
-  expect(control(embedded('24.1.0'))).not.toContain('nodejs');
-  expect(control(system('22.1.0'))).toMatch(/^Depends: libc6 \(>= [\d.]+\), nodejs \(>= 22\),/m);
+  expect(control(embedded('26.1.0'))).toMatch(/^Node-Version: 26\.1\.0$/m);
+  expect(control(embedded('26.1.0'))).not.toContain('nodejs');
+  expect(control(system('26.1.0'))).toMatch(/^Depends: libc6 \(>= [\d.]+\), nodejs \(>= 26\),/m);
 });
 
 test.each([
@@ -51,7 +62,7 @@ test.each([
   (needs, depends) => {
     const release = { version: '1-1', maintainer: 'A <a@example.org>', date: now };
     expect(
-      debianControlText(release, embedded('24.1.0'), 'amd64', `libc6 (>= ${needs}), libgcc-s1 (>= 3.0)`, 1),
+      debianControlText(release, embedded('26.1.0'), 'amd64', `libc6 (>= ${needs}), libgcc-s1 (>= 3.0)`, 1),
     ).toContain(
       `Depends: libc6 (>= ${depends}), libgcc-s1 (>= 3.0), iproute2, iputils-ping, nftables (>= ${MINIMUM_VERSIONS.nftables})\nBreaks: systemd (<< 247)\n`,
     );

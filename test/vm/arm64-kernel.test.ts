@@ -15,14 +15,17 @@ import type { Arm64Observations } from './guest/arm64.js';
 import { fetchArm64Kernel } from './kernel.js';
 import { VirtualMachine } from './machine.js';
 
-test(
-  'S1: on arm64, the address survives a move, a hung daemon and a power loss, and two nodes never answer at once',
+/** The directory of an unpacked linux-arm64 release from nodejs.org. */
+const NODE = process.env['BATON_ARM64_NODE'];
+
+test.skipIf(NODE === undefined)(
+  'S1: on arm64, the address survives a move, a hung daemon and a power loss, and two nodes never answer at once (needs BATON_ARM64_NODE)',
   { timeout: 3_600_000 },
   async () => {
     const folder = directoryForTest('arm64');
     const kernel = fetchArm64Kernel();
     const image = join(folder, 'image.cpio');
-    buildArm64Image(image, kernel, buildArm64Deb('1.0-1', folder), folder);
+    buildArm64Image(image, kernel, buildArm64Deb('1.0-1', folder, NODE!), folder);
     const machine = await VirtualMachine.boot({ kernel, image, folder, name: 'guest', memoryMb: 2560 });
     onTestFinished(() => machine.end());
 
