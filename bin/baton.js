@@ -5,6 +5,7 @@
  * each startup time.
  */
 'use strict';
+require('./node-version.cjs').exitIfNodeIsTooOld();
 const { existsSync } = require('node:fs');
 const { join } = require('node:path');
 const { load } = require('./load.cjs');

@@ -36,6 +36,7 @@ import { installDebianPackages } from './apt.mjs';
 import { bundle, precompile } from './bundle.mjs';
 import { isNpmClone, recordCommit } from './commit.mjs';
 import { writeDeclarations } from './declarations.mjs';
+import { exitIfNodeIsTooOld } from './node-version.cjs';
 import { writeSchemas } from './schemas.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
@@ -45,8 +46,6 @@ const forTests = forKernelTests || process.argv.includes('--tests');
 const buildOnly = process.argv.includes('--build');
 const addonsOnly = process.argv.includes('--install');
 const forPackage = process.argv.includes('--prepare');
-/** The minimum Node version. Vitest and Vite need a newer one than baton does. */
-const NODE_MIN = forTests ? '20.19 or 22.12' : '20';
 
 /** Each table maps a program to the Debian package that provides it. */
 const TO_BUILD = { python3: 'python3', make: 'make', 'g++': 'g++' };
@@ -198,15 +197,8 @@ function runsSilently(program, args) {
 
 // ── system ──────────────────────────────────────────────────────────────────────────────────────────────────────────
 
-function checkNode() {
-  const [major, minor] = process.versions.node.split('.').map(Number);
-  const fits = forTests ? (major === 20 && minor >= 19) || (major === 22 && minor >= 12) || major > 22 : major >= 20;
-  if (!fits) {
-    const who = forTests ? 'The tests need' : 'baton needs';
-    exitWithError(
-      `${who} Node ${NODE_MIN} or newer, but this is Node ${process.versions.node}. See https://nodejs.org.`,
-    );
-  }
+function checkPlatform() {
+  exitIfNodeIsTooOld();
   if (process.platform !== 'linux') exitWithError(`baton runs only on Linux, but this system is ${process.platform}.`);
 }
 
@@ -502,7 +494,7 @@ async function compile() {
 // ── main ────────────────────────────────────────────────────────────────────────────────────────────────────────────
 
 const startedAt = Date.now();
-checkNode();
+checkPlatform();
 checkGlobalFromGit();
 if (process.env[NESTED_RUN_VARIABLE]) process.exit();
 // The npm package may have been built with another Node version, so the code cache is rebuilt.

@@ -51,9 +51,9 @@ test.each([
   expect(scripts[script]).toContain(`--project '${suite}:*'`);
 });
 
-test('the fast suite uses no namespace, browser or second Node binary, except for one failover', () => {
+test('the fast suite uses no namespace or browser, except for one failover', () => {
   const heavy =
-    /^import (?!type )[^;]*(?:namespaces\/(?:lab|isolation)\.js|\/inside\.js|playwright-core|\/(?:other-node|kernel-scenario)\.js)';/m;
+    /^import (?!type )[^;]*(?:namespaces\/(?:lab|isolation)\.js|\/inside\.js|playwright-core|\/kernel-scenario\.js)';/m;
   const found = files.filter((path) => suiteOf(path) === 'fast' && heavy.test(textOf(path)));
   expect(found, 'Name such a file *-kernel.test.ts or *-slow.test.ts.').toEqual([FAILOVER]);
 });

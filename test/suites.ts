@@ -101,20 +101,6 @@ export function suiteOf(path: string, text: string = textOf(path)): Suite {
   return path.endsWith('-slow.test.ts') ? 'slow' : 'fast';
 }
 
-/** The golden traces show that the simulator computes the same on every Node, so they must run on the host's. */
-const GOLDEN_TRACES = 'test/simulation/golden-slow.test.ts';
-const USES_HOST = /'node:(?:child_process|dns|events|http|net)\b/;
-
-/** Returns whether a file of the slow suite only computes. `.ci/run` runs such a file on the fastest Node. */
-export function isSimulation(path: string, text: string = textOf(path)): boolean {
-  return path !== GOLDEN_TRACES && !USES_HOST.test(text);
-}
-
-/** Guests, packages and the gateway's servers contain a copy of Node. conda-forge's build cannot be copied, so they use the host's. */
-export function copiesNode(path: string): boolean {
-  return /^test\/(?:vm|packaging|recipes\/gateway)\//.test(path) || path === 'test/deb/networkd-kernel.test.ts';
-}
-
 export function testFiles(): string[] {
   return readdirSync(new URL('test', packageRoot()), { recursive: true, encoding: 'utf8' })
     .filter((path) => path.endsWith('.test.ts'))

@@ -45,8 +45,8 @@ export interface LinkHistoryPoint {
 export interface LinkHistory {
   /** The time of the answer. */
   until: number;
-  /** The range and the period of the points, which is longer than requested if there would be too many. Version 0.4.0 omits both. */
-  spanMs?: Ms;
+  spanMs: Ms;
+  /** The period of the points, which is longer than requested if there would be too many. It is absent for points as stored. */
   stepMs?: Ms;
   /** The points of each path, oldest first. A period in which the path's state was unknown has no point. */
   paths: { from: string; to: string; points: LinkHistoryPoint[] }[];

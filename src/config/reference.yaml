@@ -384,7 +384,7 @@ packages:
       # address: A virtual IP. Without a prefix length, it is a /32 or /128. If the nodes have no address in its subnet,
       #   give the prefix length, so that the active node also gets a route to that subnet. See
       #   docs/configuring/networks.md.
-      # net: The network of the virtual IP. Versions before 0.6.0 require this key. Default: the only network
+      # net: The network of the virtual IP. Default: the only network
       #   whose subnet contains the address, or else the only one that is not dedicated to heartbeats.
       # mac: A locally administered MAC address that moves with the virtual IP. Virtual IPs in the same package and
       #   network can share one. Default: the MAC address of the interface.

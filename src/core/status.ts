@@ -73,8 +73,8 @@ export interface Alarm extends AlarmWords {
   /** An `AlarmName`, or a code from another version of baton. */
   what: string;
   about: AlarmSubject;
-  /** The facts other than those in `about`. Versions up to 0.4.0 report none. */
-  details?: Record<string, unknown>;
+  /** The facts other than those in `about`. */
+  details: Record<string, unknown>;
 }
 
 /** The packets that a NIC has received and sent per second. */
@@ -101,13 +101,12 @@ export interface NicStatus {
   poller: boolean;
   rxPackets: number;
   txPackets: number;
-  /** The average of about two seconds. It is absent without recent readings, and in versions up to 0.7.0. */
+  /** The average of about two seconds. It is absent without recent readings. */
   packetsPerSecond?: PacketRates;
   /**
    * The number of poll frames received from other NICs since batond started, and the number lost between received ones.
-   * An older batond omits this.
    */
-  polls?: { heard: number; lost: number };
+  polls: { heard: number; lost: number };
   /**
    * Maps each NIC that this NIC received frames from in the last window, such as `beta/eth0`, to how many milliseconds
    * ago that was.
@@ -118,7 +117,7 @@ export interface NicStatus {
   /** The ports of a bond or team, or of the bond or team beneath a VLAN or a bridge. */
   ports?: BondPortStatus[];
   bond?: BondStatus;
-  /** The speed, error counters and switch port. It is absent in an older batond. */
+  /** The speed, error counters and switch port. It is absent until they have been read. */
   link?: LinkDetails;
   /** The time before which addresses do not return to this NIC, because it has lost frames or flapped. */
   heldUntil?: Ms;
@@ -154,8 +153,8 @@ export interface NetStatus {
    * many milliseconds ago.
    */
   hearing: { from: string; to: string; agoMs: Ms }[];
-  /** The loss and latency between the network's NICs. It is absent in an older batond. */
-  quality?: LinkQualityStatus;
+  /** The loss and latency between the network's NICs. */
+  quality: LinkQualityStatus;
 }
 
 /**
@@ -247,9 +246,8 @@ export interface ProviderStatus {
 }
 
 /** What the reachability probes have found out about a package. */
-export interface ReachabilityStatus extends Partial<ReachabilityEvidence> {
-  state: ReachabilityEvidence['state'];
-  /** The evidence, as a clause without a capital or a period. Versions up to 0.4.0 report only this text. */
+export interface ReachabilityStatus extends ReachabilityEvidence {
+  /** The evidence, as a clause without a capital or a period. */
   text: string;
   /** The estimated time at which clients began to experience this state, which precedes its detection. */
   since: Ms;
@@ -290,17 +288,17 @@ export interface PackageStatus {
   enabled: boolean;
   locked: boolean;
   addresses: string[];
-  /** An operator has stopped the package or the whole cluster. A daemon of version 0.2.0 never reports this. */
+  /** An operator has stopped the package or the whole cluster. */
   isStopped?: true;
   /** The package is not running because its addresses are left to other software, such as keepalived. */
   isServedByOther?: true;
-  /** Why a node that does not report running the package may be serving it. Versions up to 0.5.0 have only the next two fields. */
+  /** Why a node that does not report running the package may be serving it. */
   mayServe?: SilenceDoubt;
   /** This node does not hear the package's node, but the coordinator has seen no reason for a failover. */
   isOnUnheardNode?: true;
   /** The package's node is silent, and `quorum: none` allows it to go on serving without this node. */
   mayBeServedAlone?: true;
-  /** The package's networks that are down on the node where it runs. Absent if there are none, and in version 0.2.0. */
+  /** The package's networks that are down on the node where it runs. Absent if there are none. */
   netsDown?: string[];
   /** The package's virtual IPs on its other networks. Absent if there are none, or if no network is down. */
   addressesUp?: string[];
@@ -318,7 +316,7 @@ export interface PackageStatus {
    * The health check result on each node. `passes` is null while unknown, and `fails` names the first failing check,
    * such as `tcp 80`. `isRequired` means that the failing check is required. `isReplica` means that it is a leader
    * check, which a standby normally fails. Weighted checks appear in `priorities` instead. The property is absent if
-   * the package has no other checks, and in an older batond.
+   * the package has no other checks.
    */
   checks?: Record<string, { passes: boolean | null; fails?: string; isRequired?: true; isReplica?: true }>;
   /**
@@ -352,13 +350,13 @@ export interface PackageStatus {
    * or if no other node is available. It is absent if there are none.
    */
   barred?: string[];
-  /** It is absent if the package is served, if many other packages have one, and in an older batond. */
+  /** It is absent if the package is served, or if many other packages have one. */
   obstacle?: PackageObstacle;
   /** The state of the package's provider addresses. It is absent if it has none. */
   provider?: ProviderStatus;
-  /** The result of the reachability probes. It is absent if they are turned off, and in an older batond. */
+  /** The result of the reachability probes. It is absent if they are turned off. */
   reachability?: ReachabilityStatus;
-  /** What clients get from each known port. Versions up to 0.4.0 report none. */
+  /** What clients get from each known port. */
   ports?: PortStatus[];
   /** The drain in progress: the node that the package has left, its open connections, and the time to the deadline. */
   drain?: { node: string; connections: number; remainingMs: Ms; uncovered?: string };
@@ -446,8 +444,8 @@ export interface NodeStatus {
   nets: NetStatus[];
   peers: PeerStatus[];
   paths: HeartbeatPathStatus[];
-  /** The interfaces of all nodes, in the order of the configuration file. It is absent in versions up to 0.10.0. */
-  configuredNics?: ConfiguredNics[];
+  /** The interfaces of all nodes, in the order of the configuration file. */
+  configuredNics: ConfiguredNics[];
   /** The private heartbeat networks that have only two ends. It is absent if there is none. */
   heartbeatCables?: HeartbeatCable[];
   membership: MembershipStatus | null;
@@ -460,7 +458,7 @@ export interface NodeStatus {
   roles: Record<string, 'idle' | 'primary' | 'takeover' | 'dual'>;
   /** The nodes that an operator has stopped or removed. */
   halted: string[];
-  /** The halted nodes that an operator has removed. The field is absent if there are none, and in versions up to 0.10.0. */
+  /** The halted nodes that an operator has removed. The field is absent if there are none. */
   removed?: string[];
   /** What baton avoids at present, as far as this node knows. It is absent if there is nothing. */
   avoided?: Avoidance[];

@@ -3,7 +3,6 @@
 import { hasUnprobedPairs } from '../core/health/quality/access.js';
 import type { LinkQualityStatus } from '../core/reporting/link-status.js';
 import type { NetStatus, NodeStatus } from '../core/status.js';
-import { configuredNics } from './host-nics.js';
 import { pathKey } from './measured-paths.js';
 
 export interface NetworkCoverage {
@@ -26,7 +25,7 @@ function pairsBetween(senders: readonly string[], receivers: readonly string[]):
 
 /** Networks that share a standby are measured together, so the paths can have more ends than the configuration lists. */
 export function coverageOf(status: NodeStatus, { name, quality }: NetStatus): NetworkCoverage {
-  const configured = configuredNics(status)
+  const configured = status.configuredNics
     .filter(({ net }) => net === name)
     .flatMap(({ node, nics }) => nics.map((nic) => `${node}/${nic}`));
   const ends = (quality?.paths ?? []).flatMap(({ from, to }) => [from, to]);
@@ -49,7 +48,7 @@ export function findPathWithoutProbes(status: NodeStatus): Pair | undefined {
   if (status.peers.some(({ since }) => status.now - since < FIRST_PROBES_MS)) return undefined;
   for (const net of status.nets) {
     if (hasUnprobedPairs(coverageOf(status, net).nics.length)) continue;
-    const paths = net.quality?.paths ?? [];
+    const paths = net.quality.paths;
     const measured = new Set(paths.map(pathKey));
     const senders = [...new Set(paths.map(({ from }) => from))];
     const receivers = [...new Set(paths.map(({ to }) => to))];

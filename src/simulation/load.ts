@@ -1,7 +1,6 @@
 /** Reads scenario files. All errors in a file are reported together, with file, line and column. */
 
-import { existsSync } from 'node:fs';
-import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
+import { basename, dirname, isAbsolute, join } from 'node:path';
 import type { z } from 'zod';
 import { withImpliedVlans } from '../../drivers/scenario/implied-vlans.js';
 import { ScenarioError } from '../../drivers/scenario/scenario-error.js';
@@ -36,14 +35,11 @@ import { FaultError } from './what-if/fault-error.js';
 
 export { listScenarios };
 
-/**
- * Returns the file to read for a name or a path. Earlier releases kept the included scenarios directly in `scenarios/`, so
- * a path `scenarios/NAME.yaml` that does not exist refers to the included scenario of that name.
- */
+/** Returns the file to read for the name of an included scenario, or for a path. */
 export function scenarioPath(nameOrPath: string): string {
-  const path = /[/.]/.test(nameOrPath) ? nameOrPath : join(scenarioDirectory(), `${nameOrPath}.yaml`);
-  const mayBeIncluded = path.endsWith('.yaml') && basename(dirname(resolve(path))) === 'scenarios';
-  return mayBeIncluded && !existsSync(path) ? (findIncludedFile(basename(path)) ?? path) : path;
+  if (/[/.]/.test(nameOrPath)) return nameOrPath;
+  const file = `${nameOrPath}.yaml`;
+  return findIncludedFile(file) ?? join(scenarioDirectory(), file);
 }
 
 const WHY: Record<string, string> = {

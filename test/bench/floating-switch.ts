@@ -13,7 +13,7 @@ import { mountSmallStateDisk } from '../../drivers/namespaces/disk.js';
 import type { NamespacesLab } from '../../drivers/namespaces/lab.js';
 import { TIMING_PROFILES } from '../../src/config/timing.js';
 import { waitUntil } from '../kit/wait.js';
-import { buildRelease, RELEASES, type Release } from '../release.js';
+import { buildLastRelease, LAST_RELEASE, type Release } from '../release.js';
 import { parseChoiceOption, parseCountOption, parseBenchOptions, UsageError, type Bench } from './bench.js';
 import {
   advertIntervalSeconds,
@@ -36,7 +36,6 @@ import { waitUntilAddressesStable } from './takeover.js';
 
 const OPTIONS = { runs: { type: 'string' }, only: { type: 'string' }, json: { type: 'boolean' } } as const;
 const GROUPS = ['baton', 'busy', 'delayed', 'one-interface', 'release', 'keepalived'] as const;
-const LAST_RELEASE = RELEASES.at(-1)!;
 const BUSY_LOOPS = 16;
 /** The virtual IPs of a dual-stack `standbyNetwork`. */
 const FLOATING = [floatingAddresses(1)[0]!, 'fd77::100'] as const;
@@ -139,7 +138,7 @@ async function startDaemons(lab: NamespacesLab, { release }: CarrierCase): Promi
   for (const node of NODES) {
     // An interface failover first writes to the run directory, which is in memory on a real host (/run).
     await mountSmallStateDisk(lab.pathOf(node, 'run'));
-    if (release) lab.install(node, buildRelease(release));
+    if (release) lab.install(node, buildLastRelease());
     await lab.startDaemon(node);
   }
 }

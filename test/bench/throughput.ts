@@ -5,7 +5,6 @@
 
 import { spawnSync } from 'node:child_process';
 import { availableParallelism } from 'node:os';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { parseBenchOptions, parseChoiceOption, parseCountOption, UsageError, type Bench } from './bench.js';
 import { computeSpread } from './figures.js';
 import { whyKeepalivedUnavailable } from './keepalived.js';
@@ -14,8 +13,6 @@ import { formatBenchTable, formatSpread } from './table.js';
 import { ThroughputSite, VIRTUAL_IP } from './throughput-site.js';
 
 const TEXT = { type: 'string' } as const;
-/** On Node.js 20, a new batond takes a part of a core for this long, while it optimizes its code. */
-const SETTLE_MS = 50_000;
 
 const UNBOUND = `server:
   interface: ${VIRTUAL_IP}
@@ -106,8 +103,6 @@ export const throughputBench: Bench = {
         await site.start();
         for (const name of NAMES) site.spawn('alpha', onCore(0, SERVICES[name].server(site)));
       }
-      log(`waiting ${SETTLE_MS / 1000} s for batond to settle`);
-      await sleep(SETTLE_MS);
       for (const { name, rates } of results) {
         for (let run = 0; run < runs; run++) {
           for (const site of run % 2 === 0 ? sites : sites.toReversed()) {

@@ -7,6 +7,7 @@ export const emptyNodeStatus: NodeStatus = {
   node: 'alpha',
   peers: [],
   paths: [],
+  configuredNics: [],
   membership: null,
   gate: 'off',
   packages: [],

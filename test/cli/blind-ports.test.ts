@@ -34,7 +34,16 @@ function statusOfAlpha({
     ...structuredClone(emptyNodeStatus),
     node: 'alpha',
     now: 60_000,
-    nets: [{ name: 'public', polling: 'light', switching: false, switches: 0, hearing }],
+    nets: [
+      {
+        name: 'public',
+        polling: 'light',
+        switching: false,
+        switches: 0,
+        hearing,
+        quality: { isTesting: false, paths: [], faults: [] },
+      },
+    ],
     nics: [nic as unknown as NicStatus],
     peers: [
       { node: 'beta', health: 'alive', since: 60_000 - onlineForMs, nicHealth: { eth0: beta } },

@@ -47,7 +47,7 @@ const withoutArbiter: NodeStatus = {
   packages: [web],
   roles: { alpha: 'primary', beta: 'idle' },
   peers: [{ node: 'beta', health: 'alive', since: 0 }],
-  alarms: [{ since: 40_000, what: 'arbiter-unreachable', about: {}, text: 'the arbiter does not answer' }],
+  alarms: [{ since: 40_000, what: 'arbiter-unreachable', about: {}, text: 'the arbiter does not answer', details: {} }],
 };
 const withoutQuorum: NodeStatus = {
   ...withoutArbiter,
@@ -56,8 +56,8 @@ const withoutQuorum: NodeStatus = {
   packages: [{ ...web, state: 'halted', reasons: [{ cause: 'no-answer', text: 'beta does not answer' }] }],
   peers: [{ node: 'beta', health: 'lost', since: 92_000 }],
   alarms: [
-    { since: 92_000, what: 'node-lost', about: { node: 'beta' }, text: 'beta is offline' },
-    { since: 93_000, what: 'no-quorum', about: {}, text: 'the cluster has no quorum' },
+    { since: 92_000, what: 'node-lost', about: { node: 'beta' }, text: 'beta is offline', details: {} },
+    { since: 93_000, what: 'no-quorum', about: {}, text: 'the cluster has no quorum', details: {} },
   ],
 };
 
@@ -142,7 +142,7 @@ test.each(['heartbeats-blocked', 'other-key'])(
   (what) => {
     const alarms = [
       ...withoutQuorum.alarms,
-      { since: 95_000, what, about: { node: 'beta' }, text: 'heartbeats from beta are not accepted' },
+      { since: 95_000, what, about: { node: 'beta' }, text: 'heartbeats from beta are not accepted', details: {} },
     ];
     const [first, ...rest] = describeAlarms({ ...withoutQuorum, alarms });
     expect(first!.code).toBe(what);

@@ -19,6 +19,7 @@ const OTHER_KEY = {
   what: 'other-key',
   about: { node: 'beta' },
   text: 'heartbeats in the name of beta are sealed with another key; compare the key files',
+  details: {},
 };
 
 const daemon = (maxMs: number, reason?: 'unproven'): DaemonStatus => ({
@@ -30,7 +31,16 @@ const daemon = (maxMs: number, reason?: 'unproven'): DaemonStatus => ({
   inputs: 1,
   status: {
     ...structuredClone(emptyNodeStatus),
-    nets: [{ name: 'public', polling: 'light', switching: false, switches: 0, hearing: [] }],
+    nets: [
+      {
+        name: 'public',
+        polling: 'light',
+        switching: false,
+        switches: 0,
+        hearing: [],
+        quality: { isTesting: false, paths: [], faults: [] },
+      },
+    ],
     nics: (['eth0', 'eth1'] as const).map((name) => ({
       name,
       net: 'public',
@@ -43,6 +53,7 @@ const daemon = (maxMs: number, reason?: 'unproven'): DaemonStatus => ({
       rxPackets: 0,
       txPackets: 0,
       hears: {},
+      polls: { heard: 0, lost: 0 },
       heardBy: {},
       targets: {},
     })),
@@ -427,7 +438,7 @@ describe('voter findings', () => {
   ] as const)(
     'without a quorum, baton doctor advises fixing the arbiter first only if that would restore the quorum (alarm %s, waiting for %j)',
     (what, awaited, isFirst) => {
-      const alarm: Alarm = { what, about: {}, text: 'its words', since: 0 };
+      const alarm: Alarm = { what, about: {}, text: 'its words', since: 0, details: {} };
       const [found] = findings({ quorum: false, awaited: [...awaited] }, [], [alarm]);
       expect(found?.endsWith('; Fix the arbiter first: its words')).toBe(isFirst);
     },

@@ -21,7 +21,7 @@ test('the history lists the worst path first, with a mark for each hour', () => 
     { ...PATH, points: [hour(0, 0)] },
     { from: 'beta/eth0', to: '10.77.0.254', points },
   ];
-  expect(linkHistoryText({ until: 0, paths }, noColors).join('\n')).toMatchInlineSnapshot(`
+  expect(linkHistoryText({ until: 0, paths, spanMs: 86_400_000 }, noColors).join('\n')).toMatchInlineSnapshot(`
     "sender      receiver     loss  worst  round trip  slowest   jitter  24 h ago             now
     beta/eth0   10.77.0.254  2.4%   100%     0.20 ms    24 ms  0.01 ms  █.................x..▄▂_
     alpha/eth0  beta/eth0      0%     0%     0.20 ms   1.0 ms  0.01 ms  ......................._
@@ -60,7 +60,7 @@ test.each([
     { from: PATH.to, to: PATH.from, points: [hour(1, 0), hour(0, peak)] },
     { ...PATH, points: [hour(1, 0), ...measured] },
   ];
-  const cells = linkHistoryText({ until: 0, paths }, noColors)[2]!.split(/ {2,}/);
+  const cells = linkHistoryText({ until: 0, paths, spanMs: 86_400_000 }, noColors)[2]!.split(/ {2,}/);
   expect(cells.slice(0, 2)).toEqual([PATH.from, PATH.to]);
   expect([cells[2], cells[3], cells.at(-1)!.at(-1)].join(' ')).toBe(shown);
 });

@@ -57,9 +57,6 @@ test('a healthy monitor shows every host, with the round-trip times to the other
     gamma  online  eth0 up           eth1 up"
   `);
   expect(networkDetailText('net2', gamma!, noColors)[0]).toBe('Network net2 is up, with 6 working paths.');
-  // An older batond does not report the configuration.
-  const { configuredNics: _configuredNics, ...older } = gamma!;
-  expect(rowsOf(older).sort()).toEqual(rowsOf(gamma!));
 });
 
 interface FaultCase {

@@ -17,7 +17,7 @@ function report(nics: string[], minutes: number, losses: (from: string, to: stri
     }),
   );
   const until = minutes * MINUTE_MS;
-  return locatePastFaults({ until, stepMs: MINUTE_MS, paths }).map((fault) => {
+  return locatePastFaults({ until, stepMs: MINUTE_MS, paths, spanMs: 86_400_000 }).map((fault) => {
     const { points } = paths.find(({ from, to }) => from === fault.paths[0]!.from && to === fault.paths[0]!.to)!;
     return pastFaultText(fault, points, until)!.replaceAll('1970-01-01 ', '');
   });

@@ -42,7 +42,15 @@ function planWith(quorum: boolean, more: Partial<NodeStatus> = {}): Promise<Conf
   const status: NodeStatus = {
     ...emptyNodeStatus,
     peers: [{ node: 'beta', health: 'alive', since: 0 }],
-    alarms: [{ since: 0, what: 'other-file', about: { node: 'beta' }, text: 'beta has a different configuration' }],
+    alarms: [
+      {
+        since: 0,
+        what: 'other-file',
+        about: { node: 'beta' },
+        text: 'beta has a different configuration',
+        details: {},
+      },
+    ],
     membership: { quorum, coordinator: null, voters: [], fences: [] } as unknown as MembershipStatus,
     ...more,
   };

@@ -28,7 +28,7 @@ async function open(): Promise<void> {
       asked.push(request);
       return hangs ? new Promise(() => {}) : { ok: true, text: 'done' };
     },
-    linkHistory: () => Promise.resolve({ until: 0, paths: [] }),
+    linkHistory: () => Promise.resolve({ until: 0, paths: [], spanMs: 86_400_000 }),
     clusterFile: () => ({ path: '', text: '' }),
     file: () => Promise.reject(new Error('no files')),
     listeners: (input) => {

@@ -27,7 +27,7 @@ describe('control socket', () => {
   const followers = new Set<(line: JournalLine) => void>();
   const handler: ControlHandler = {
     status: async () => status,
-    linkHistory: () => Promise.resolve({ until: 0, paths: [] }),
+    linkHistory: () => Promise.resolve({ until: 0, paths: [], spanMs: 86_400_000 }),
     clusterFile: () => ({ path: '/etc/baton/cluster.yaml', text: 'cluster: shop\n' }),
     file: async (pass, { does }) => ({ ok: true, text: `${does} with ${pass}` }),
     ask: async (request) => {

@@ -1,6 +1,6 @@
 /**
  * The cluster files that earlier releases shipped must still load, and must keep their digest: nodes with different digests do not
- * form a cluster. test/daemon/upgrade-kernel.test.ts builds the releases and verifies `released-digests.json` against them.
+ * form a cluster. test/daemon/upgrade-kernel.test.ts verifies the last release's part of `released-digests.json` against its program.
  */
 
 import { readFileSync } from 'node:fs';

@@ -7,8 +7,8 @@ it('daemon alarms are logged once when raised and cleared, and merge with state 
   const alarms = new DaemonAlarms((entry) => logged.push(entry));
   alarms.clear('console');
   for (const text of ['full', 'full, still']) alarms.raise('console', { error: text });
-  const older = { since: 0, what: 'cabling', about: {}, text: 'swapped' };
-  const newer = { since: Infinity, what: 'clash', about: {}, text: 'twice' };
+  const older = { since: 0, what: 'cabling', about: {}, text: 'swapped', details: {} };
+  const newer = { since: Infinity, what: 'clash', about: {}, text: 'twice', details: {} };
   expect(alarms.mergedWith([newer, older]).map(({ text }) => text)).toEqual(['swapped', 'full, still', 'twice']);
   alarms.clear('console');
   expect(alarms.mergedWith([])).toEqual([]);

@@ -7,7 +7,7 @@ import { kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
 import { buildNginxCluster, KILL_NGINX, PREPARE_DEBIAN_NGINX, runOnNode } from '../bench/debian-nginx.js';
 import { missingProgramHint, SITE_RESOURCE, withWebSite, type WebSiteFixture } from '../bench/web-site.js';
 import { waitUntil } from '../kit/wait.js';
-import { buildRelease, whyReleasesUnavailable } from '../release.js';
+import { buildLastRelease, whyReleasesUnavailable } from '../release.js';
 import { hasSystemd } from './systemd.js';
 
 const unavailable =
@@ -129,17 +129,22 @@ describe.skipIf(unavailable)(`a program with the default interval ${unavailable 
   test.skipIf(whyReleasesUnavailable()).for([
     ['a unit', UNIT],
     ['an OCF agent', AGENT],
-  ] as const)('%s that 0.4.0 started fails over early under the keeper of 0.4.0', { tags: 'release' }, ([, program]) =>
-    withWebSite(async (site) => {
-      const released = '/run/systemd/system/batond.service.d/z-released.conf';
-      // A keeper without any process would exit during the upgrade.
-      await buildNginxCluster(site, { service: ['/bin/sleep', 'infinity'] }, program);
-      await site.start(`${PREPARE_DEBIAN_NGINX}
-sed 's|[^ ]*/bin/baton.js|${buildRelease('0.4.0')}|' /run/systemd/system/batond.service.d/test.conf > ${released}`);
-      await restartDaemon(site, `rm ${released}; systemctl daemon-reload`);
-      expect(await runOnNode(site, 'alpha', 'readlink /proc/$(pgrep -x baton-keeper)/exe')).toContain('.cache/baton-');
-      await expectEarlyFailover(site);
-    }),
+  ] as const)(
+    '%s that the last release started fails over early under its keeper',
+    { tags: 'release' },
+    ([, program]) =>
+      withWebSite(async (site) => {
+        const released = '/run/systemd/system/batond.service.d/z-released.conf';
+        // A keeper without any process would exit during the upgrade.
+        await buildNginxCluster(site, { service: ['/bin/sleep', 'infinity'] }, program);
+        await site.start(`${PREPARE_DEBIAN_NGINX}
+sed 's|[^ ]*/bin/baton.js|${buildLastRelease()}|' /run/systemd/system/batond.service.d/test.conf > ${released}`);
+        await restartDaemon(site, `rm ${released}; systemctl daemon-reload`);
+        expect(await runOnNode(site, 'alpha', 'readlink /proc/$(pgrep -x baton-keeper)/exe')).toContain(
+          '.cache/baton-',
+        );
+        await expectEarlyFailover(site);
+      }),
   );
 });
 

@@ -426,36 +426,30 @@ describe.skipIf(!asRoot || !hasSystemd)('systemd resources (needs root and syste
     },
   );
 
-  test.each(['current', '0.2.0'])(
-    "a system shutdown stops a package's resources in the package's order (%s unit file)",
-    { tags: 'release' },
-    async (release) => {
-      const exec = (name: string): string =>
-        `{ name: ${name}, exec: { start: /bin/true, stop: [/bin/sh, -c, 'sleep 0.3; echo ${name} >> /run/order'] } }`;
-      writeFileSync(
-        join(folder, 'cluster.yaml'),
-        clusterFile(`${exec('first')}, { systemd: run-data.mount }, { systemd: proxy.service }, ${exec('last')}`),
-      );
-      const isOld = release === '0.2.0';
-      await sh(`rm -f /run/order /run/disk; cp ${folder}/cluster.yaml /etc/baton/
+  test("a system shutdown stops a package's resources in the package's order", { tags: 'release' }, async () => {
+    const exec = (name: string): string =>
+      `{ name: ${name}, exec: { start: /bin/true, stop: [/bin/sh, -c, 'sleep 0.3; echo ${name} >> /run/order'] } }`;
+    writeFileSync(
+      join(folder, 'cluster.yaml'),
+      clusterFile(`${exec('first')}, { systemd: run-data.mount }, { systemd: proxy.service }, ${exec('last')}`),
+    );
+    await sh(`rm -f /run/order /run/disk; cp ${folder}/cluster.yaml /etc/baton/
       cd /etc/systemd/system; mkdir -p batond.service.d
       printf '[Service]\\nStandardOutput=truncate:${folder}/log\\nStandardError=inherit\\n' > batond.service.d/log.conf
-      ${isOld ? `sed -i '/iscsi\\|resource-agents/d; /^After=network-pre/a Before=network-online.target' batond.service` : ''}
       systemctl daemon-reload; systemctl start --no-block up.target`);
-      await reaches('open-iscsi.service', 'start');
-      expect(await show('batond', 'ActiveState')).toBe(isOld ? 'active' : 'inactive');
-      await sh('touch /run/disk');
-      await reaches('batond.service', 'running');
-      await waitUntil('the package runs', () =>
-        /"event":"package".*"to":"running"/.test(readFileSync(join(folder, 'log'), 'utf8')),
-      );
+    await reaches('open-iscsi.service', 'start');
+    expect(await show('batond', 'ActiveState')).toBe('inactive');
+    await sh('touch /run/disk');
+    await reaches('batond.service', 'running');
+    await waitUntil('the package runs', () =>
+      /"event":"package".*"to":"running"/.test(readFileSync(join(folder, 'log'), 'utf8')),
+    );
 
-      await sh(
-        `timeout 40 systemctl start --job-mode=replace-irreversibly down.target || { systemctl list-jobs; false; }`,
-      );
-      await reaches('batond.service', 'dead');
-      const order = (await sh('cat /run/order')).split('\n').filter((name) => !isOld || name !== 'disk');
-      expect(order).toEqual(['last', 'proxy', 'first', ...(isOld ? [] : ['disk']), 'network']);
-    },
-  );
+    await sh(
+      `timeout 40 systemctl start --job-mode=replace-irreversibly down.target || { systemctl list-jobs; false; }`,
+    );
+    await reaches('batond.service', 'dead');
+    const order = (await sh('cat /run/order')).split('\n');
+    expect(order).toEqual(['last', 'proxy', 'first', 'disk', 'network']);
+  });
 });

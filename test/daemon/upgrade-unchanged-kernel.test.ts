@@ -1,5 +1,5 @@
 /**
- * A rolling upgrade with an unchanged file raises no critical alarm and moves nothing. Each release writes or accepts the file itself.
+ * A rolling upgrade with an unchanged file raises no critical alarm and moves nothing. The last release writes the file itself.
  *
  * In CI, test/daemon/upgrade-kernel.test.ts covers this feature.
  * @module-tag release
@@ -16,7 +16,7 @@ import { describeAlarms } from '../../src/render/alarm/describe.js';
 import { serviceStates } from '../../src/render/alarm/service-state.js';
 import { plainNetwork } from '../bench/network.js';
 import { waitUntil } from '../kit/wait.js';
-import { buildRelease, whyReleasesUnavailable, type Release } from '../release.js';
+import { buildLastRelease, whyReleasesUnavailable } from '../release.js';
 
 const reason = kernelLabUnavailableReason() ?? whyReleasesUnavailable();
 const NODES = ['alpha', 'beta'];
@@ -56,11 +56,11 @@ ${instances.join('\n')}
 `;
 }
 
-async function buildLab(release: Release, addresses: string[], file: object): Promise<NamespacesLab> {
+async function buildLab(addresses: string[], file: object): Promise<NamespacesLab> {
   const lab = new NamespacesLab();
   onTestFinished(() => lab.destroy());
   await lab.build(plainNetwork(NODES, addresses, file));
-  for (const node of NODES) lab.install(node, buildRelease(release));
+  for (const node of NODES) lab.install(node, buildLastRelease());
   return lab;
 }
 
@@ -124,11 +124,11 @@ async function expectQuietUpgrade(lab: NamespacesLab, addresses: string[]): Prom
 }
 
 describe.skipIf(reason)(`a rolling upgrade raises no critical alarm and moves nothing ${reason ?? ''}`, () => {
-  test.each<Release>(['0.3.0', '0.4.0'])('from %s, with the output of its import', LIMIT, async (release) => {
+  test('from the last release, with the output of its import', LIMIT, async () => {
     const addresses = INSTANCES.map(({ address }) => address);
     // The lab watches the virtual IPs of the file that it writes. The import then has to start without them.
     const resources = addresses.map((address) => ({ address, net: 'public' }));
-    const lab = await buildLab(release, addresses, { quorum: 'none', packages: { all: { nodes: NODES, resources } } });
+    const lab = await buildLab(addresses, { quorum: 'none', packages: { all: { nodes: NODES, resources } } });
     const path = lab.pathOf('alpha', 'cluster.yaml');
     const base = parse(readFileSync(path, 'utf8')) as object;
     writeFileSync(path, stringify({ ...base, quorum: undefined, packages: undefined }));
@@ -151,31 +151,5 @@ describe.skipIf(reason)(`a rolling upgrade raises no critical alarm and moves no
     const services = serviceStates((await lab.status('alpha'))!);
     // Only the script and the process are worth a warning, because baton cannot know that they are optional.
     expect(services.map(({ state }) => state)).toEqual(['up', 'degraded', 'degraded', 'up', 'up']);
-  });
-
-  test('from 0.3.0, with a prefix length on a routed network, which only check and apply refuse', LIMIT, async () => {
-    const address = '10.77.0.100';
-    const lab = await buildLab('0.3.0', [address], {
-      nets: { public: { routed: true, heartbeat: 'public', targets: ['10.77.0.254'] } },
-      quorum: 'none',
-      packages: { web: { nodes: NODES, resources: [{ address: `${address}/24`, net: 'public' }] } },
-    });
-    await Promise.all(NODES.map((node) => lab.startDaemon(node)));
-    lab.begin();
-    await waitUntilSettled(lab);
-    await waitUntil('a node answers', () => lab.currentOwner(address) !== null);
-
-    await expectQuietUpgrade(lab, [address]);
-
-    const advice = 'remove the prefix length /24';
-    for (const log of Object.values(lab.logs())) expect(log).toContain(advice);
-    for (const command of ['check', 'plan', 'apply']) {
-      const { code, stderr } = await lab.runCommand('alpha', [command]);
-      expect(code, command).toBe(2);
-      expect(stderr, command).toContain(advice);
-    }
-    const path = lab.pathOf('alpha', 'cluster.yaml');
-    writeFileSync(path, readFileSync(path, 'utf8').replace(`${address}/24`, address));
-    expect(await lab.runCommand('alpha', ['apply', '--no-wait', '--no-rehearsal'])).toMatchObject({ code: 0 });
   });
 });

@@ -7,14 +7,14 @@ import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 import { MutantBuilder } from '../mutants/build.js';
 import { withReleasedDaemons } from '../mutants/mixed-versions.js';
 import type { Mutant } from '../mutants/mutant.js';
-import { RELEASES, type Release } from '../release.js';
+import { LAST_RELEASE } from '../release.js';
 import { PLANTED_RULES, type PlantedRule } from './planted-rules.js';
 import type { play, playGroup } from './players.js';
 
 /** `current` is the source as it is, and `staying-put` is that source without its optional moves. A planted rule is added to it. */
-export type ContenderName = 'current' | 'staying-put' | PlantedRule | Release;
+export type ContenderName = 'current' | 'staying-put' | PlantedRule | typeof LAST_RELEASE;
 const PLANTED = Object.keys(PLANTED_RULES) as PlantedRule[];
-export const CONTENDER_NAMES: readonly ContenderName[] = ['current', 'staying-put', ...PLANTED, ...RELEASES];
+export const CONTENDER_NAMES: readonly ContenderName[] = ['current', 'staying-put', ...PLANTED, LAST_RELEASE];
 
 const isPlanted = (name: ContenderName): name is PlantedRule => name in PLANTED_RULES;
 
@@ -32,7 +32,7 @@ const STAYING_PUT: Pick<Mutant, 'name' | 'edits'> = {
 function changeFor(name: ContenderName): Pick<Mutant, 'name' | 'edits'> | null {
   if (name === 'current') return null;
   if (isPlanted(name)) return { name, edits: PLANTED_RULES[name] };
-  return name === 'staying-put' ? STAYING_PUT : withReleasedDaemons(name, 'true');
+  return name === 'staying-put' ? STAYING_PUT : withReleasedDaemons('true');
 }
 
 /** The candidate is compared with several references, but has to play each history only once. */

@@ -1,11 +1,12 @@
 import { expect, test } from 'vitest';
+import { LAST_RELEASE } from '../release.js';
 import type { ContenderName } from './contenders.js';
 import { END_MS, type History } from './history.js';
 import { judgeHistory, judgePlays, type SitePlayer } from './judge.js';
 import { findKnownHarm, KNOWN_HARMS } from './known-harms.js';
 import type { Play } from './play.js';
 import { shortenHistory } from './shorten.js';
-import { tradeOffsAgainst } from './trade-offs.js';
+import { tradeOffsAgainst, type TradeOffKind } from './trade-offs.js';
 
 const ALL = tradeOffsAgainst('staying-put');
 
@@ -265,17 +266,18 @@ test.each([
 });
 
 test.each<{ candidate: ContenderName; reference: ContenderName; is: string }>([
-  { candidate: '0.10.0', reference: '0.9.0', is: 'trade-off' },
-  { candidate: 'current', reference: '0.9.0', is: 'trade-off' },
   { candidate: 'current', reference: 'staying-put', is: 'trade-off' },
-  { candidate: 'current', reference: '0.10.0', is: 'worse' },
-  { candidate: 'return-once', reference: '0.10.0', is: 'worse' },
-])('harm that 0.10.0 accepted is $is for $candidate against $reference', async ({ candidate, reference, is }) => {
-  const contender = (name: ContenderName, play: Play): SitePlayer => ({ name, play: () => Promise.resolve([play]) });
-  const undone = played({ ...MOVES, 18: 'alpha' }, [[9, 18]]);
-  const verdict = await judgeHistory(historyOf([]), contender(candidate, undone), contender(reference, STAYS));
-  expect(verdict).toMatchObject({ is });
-});
+  { candidate: 'current', reference: LAST_RELEASE, is: 'worse' },
+  { candidate: 'return-once', reference: LAST_RELEASE, is: 'worse' },
+])(
+  'harm that the last release accepted is $is for $candidate against $reference',
+  async ({ candidate, reference, is }) => {
+    const contender = (name: ContenderName, play: Play): SitePlayer => ({ name, play: () => Promise.resolve([play]) });
+    const undone = played({ ...MOVES, 18: 'alpha' }, [[9, 18]]);
+    const verdict = await judgeHistory(historyOf([]), contender(candidate, undone), contender(reference, STAYS));
+    expect(verdict).toMatchObject({ is });
+  },
+);
 
 test.each([
   { worseWith: [1], is: 'no-worse' },
@@ -287,6 +289,8 @@ test.each([
   });
   expect(await judgeHistory(historyOf([]), contender(worseWith), contender([]))).toMatchObject({ is });
 });
+
+const OF_SHORT_PULLS: TradeOffKind[] = ['first-pull-forgiven', 'second-pull-restarts', 'switch-return-unannounced'];
 
 const pull = (from: number, to: number, text = 'cut alpha.eth0') => ({
   text,
@@ -306,10 +310,10 @@ test.each([
     is: 'trade-off',
   },
   { why: 'a longer delay', faults: [pull(19, 20, 'switch-off left')], until: 22.7, is: 'worse' },
-])('against 0.11.0, the verdict on $why is $is', ({ faults, until, is }) => {
+])('with the trade-offs of short pulls, the verdict on $why is $is', ({ faults, until, is }) => {
   const candidate = played({ 0: 'alpha' }, [[20, until]]);
   const comparison = { history: historyOf(faults), candidate, reference: played({ 0: 'alpha', 11: 'beta' }, []) };
-  expect(judgePlays(comparison, tradeOffsAgainst('0.11.0'))).toMatchObject({ is });
+  expect(judgePlays(comparison, OF_SHORT_PULLS)).toMatchObject({ is });
 });
 
 test.each([
@@ -325,7 +329,7 @@ test.each([
     ]);
     const reference = played({ 0: 'alpha' }, [[10, referenceUntil]]);
     const history = historyOf([pull(10, 12), pull(16, 18)]);
-    expect(judgePlays({ history, candidate, reference }, tradeOffsAgainst('0.11.0'))).toMatchObject({ is });
+    expect(judgePlays({ history, candidate, reference }, OF_SHORT_PULLS)).toMatchObject({ is });
   },
 );
 
@@ -336,13 +340,13 @@ test('a later restart is not excused if the candidate has not served between the
     candidate: played({ 0: 'alpha' }, [[10, 35]]),
     reference: played({ 0: 'alpha' }, [[10, 29]]),
   };
-  expect(judgePlays(comparison, tradeOffsAgainst('0.11.0'))).toMatchObject({ is: 'worse' });
+  expect(judgePlays(comparison, OF_SHORT_PULLS)).toMatchObject({ is: 'worse' });
 });
 
 test('a known harm excuses only its own seed and kind, and only against staying put', () => {
   const { seed, kind } = KNOWN_HARMS[0]!;
   expect(findKnownHarm(seed, kind, 'staying-put')).toBe(KNOWN_HARMS[0]);
-  expect(findKnownHarm(seed, kind, '0.10.0')).toBeUndefined();
+  expect(findKnownHarm(seed, kind, LAST_RELEASE)).toBeUndefined();
   expect(findKnownHarm(seed + 1, kind, 'staying-put')).toBeUndefined();
   expect(findKnownHarm(seed, 'no-node-serves', 'staying-put')).toBeUndefined();
 });

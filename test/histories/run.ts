@@ -7,7 +7,7 @@
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { RELEASES } from '../release.js';
+import { LAST_RELEASE } from '../release.js';
 import { FAMILIES, type Family } from './comparisons.js';
 import { buildContender, CONTENDER_NAMES, type ContenderName } from './contenders.js';
 import { findKnownHarm } from './known-harms.js';
@@ -52,7 +52,7 @@ function parseOptions(): Options {
         seeds: { type: 'string', default: '1..100' },
         family: { type: 'string', multiple: true, default: FAMILY_NAMES },
         candidate: { type: 'string', default: 'current' },
-        against: { type: 'string', multiple: true, default: [RELEASES.at(-1)!, 'staying-put'] },
+        against: { type: 'string', multiple: true, default: [LAST_RELEASE, 'staying-put'] },
         out: { type: 'string' },
       },
     });

@@ -9,7 +9,7 @@ import type { Ms } from '../../src/core/base/time.js';
 import { isOlderVersion } from '../../src/host/platform.js';
 import { clip, lengthOf, type Period } from '../../src/simulation/downtime/periods.js';
 import { isGateway, nodesOf, SWITCHES } from '../matrix/sites.js';
-import { RELEASES } from '../release.js';
+import { LAST_RELEASE } from '../release.js';
 import type { ContenderName } from './contenders.js';
 import { START_MS, type History, type TimedFault } from './history.js';
 import type { Play, Stay } from './play.js';
@@ -345,7 +345,7 @@ export function acceptedAgainst<Kind extends string>(
 ): Kind[] {
   const kinds = Object.keys(tradeOffs) as Kind[];
   if (reference === 'staying-put') return kinds;
-  const version = RELEASES.find((release) => release === reference) ?? packageVersion();
+  const version = reference === LAST_RELEASE ? LAST_RELEASE : packageVersion();
   return kinds.filter((kind) => isOlderVersion(version, tradeOffs[kind].introducedIn));
 }
 

@@ -45,7 +45,7 @@ export class MutantBuilder {
       bundle: true,
       write: false,
       platform: 'node',
-      target: 'node20',
+      target: 'node26',
       format: 'esm',
       banner: { js: BANNER },
       logLevel: 'silent',

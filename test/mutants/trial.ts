@@ -5,7 +5,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { createTempDirectory, removeDirectory } from '../kit/directory.js';
-import { fastestNodeCommand } from '../other-node.js';
+import { SIMULATOR_FLAGS } from '../simulator-flags.js';
 import type { SeedResultLine, ExplorerRequest } from './subject.js';
 
 export interface ExplorerProcessOptions {
@@ -38,8 +38,7 @@ export async function runExplorerProcess(options: ExplorerProcessOptions): Promi
 function runIn(file: string, options: ExplorerProcessOptions): Promise<ExplorerProcessResult> {
   const { order, withinMs, onSeed, signal } = options;
   return new Promise((done, failed) => {
-    const [node, ...flags] = fastestNodeCommand();
-    const child = spawn(node, [...flags, file, JSON.stringify(order)], {
+    const child = spawn(process.execPath, [...SIMULATOR_FLAGS, file, JSON.stringify(order)], {
       stdio: ['ignore', 'pipe', 'pipe'],
       timeout: withinMs,
       signal,

@@ -37,7 +37,7 @@ const LOSS_NAMED_WITHIN_MS = 3 * NAMED_WITHIN_MS;
 const lacks = kernelLabUnavailableReason() ?? (existsSync(LLDPD) ? null : 'needs lldpd');
 
 async function qualityOn(lab: NamespacesLab, host = OBSERVER): Promise<LinkQualityStatus> {
-  return (await lab.status(host))!.nets[0]!.quality!;
+  return (await lab.status(host))!.nets[0]!.quality;
 }
 
 async function startMonitor(): Promise<NamespacesLab> {
@@ -93,7 +93,7 @@ async function checkCell(cell: Cell): Promise<void> {
   await vi.waitFor(
     async () => {
       const status = (await lab.status(OBSERVER))!;
-      const { faults } = status.nets[0]!.quality!;
+      const { faults } = status.nets[0]!.quality;
       expect(isNamed(cell, faults), JSON.stringify(faults)).toBe(true);
       expect(JSON.stringify(diagnose(status))).toMatch(cell.mention);
     },

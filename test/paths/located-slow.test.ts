@@ -33,7 +33,7 @@ async function startMonitor(): Promise<SimulatorLab> {
 }
 
 const faultsOn = async (lab: SimulatorLab, host: string): Promise<LinkFaultStatus[]> =>
-  (await lab.status(host))!.nets[0]!.quality!.faults;
+  (await lab.status(host))!.nets[0]!.quality.faults;
 
 const problemsOn = async (lab: SimulatorLab, host: string): Promise<string> =>
   diagnose((await lab.status(host))!)

@@ -1,10 +1,7 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parseFault } from '../../drivers/scenario/scenario.js';
 import { summarizeScenarios } from '../../src/simulation/included-scenarios.js';
 import { listScenarios, loadScenario, parseScenario } from '../../src/simulation/load.js';
-import { directoryForTest } from '../kit/scoped-directory.js';
 
 const minimal = `
 title: t
@@ -140,23 +137,5 @@ describe('fault grammar', () => {
     'kill alpha beta',
   ])('the invalid fault description "%s" is rejected', (text) => {
     expect(() => parseFault(text)).toThrow();
-  });
-});
-
-describe('the path that an included scenario had in earlier releases', () => {
-  it('the path that a bundled scenario had in earlier releases still loads that scenario', () => {
-    expect(loadScenario('scenarios/cable-pulled.yaml')).toEqual(loadScenario('cable-pulled'));
-  });
-
-  it("a file that exists at a bundled scenario's old path is loaded instead of the bundled scenario", () => {
-    const folder = directoryForTest('load');
-    mkdirSync(join(folder, 'scenarios'));
-    const path = join(folder, 'scenarios/cable-pulled.yaml');
-    writeFileSync(path, minimal);
-    expect(loadScenario(path).title).toBe('t');
-  });
-
-  it('a missing scenario file in another directory is an error, even if a bundled scenario has the same name', () => {
-    expect(() => loadScenario('mine/cable-pulled.yaml')).toThrow('there is no scenario mine/cable-pulled.yaml');
   });
 });

@@ -9,9 +9,9 @@ import { readTestResults } from './test-results.js';
 
 const FILES = {
   'vitest.config.mjs': `export default { test: { globals: true, tags: [{ name: 'release' }] } };`,
-  'test/optimizer-kernel.test.js': `
+  'test/gate-transit-kernel.test.js': `
     test('passes', () => {});
-    test.skip('needs Node 20', () => {});
+    test.skip('needs IPVS', () => {});
     test.skip('needs a tool', () => {});
     test('takes long', { tags: 'release' }, () => {});`,
   steps: 'suite 0 3\nformat 0 1\nlint 1 2\n',
@@ -27,7 +27,7 @@ test('CI fails for an unlisted skip and a failed step, and leaves tagged tests t
   expect(node('node_modules/vitest/vitest.mjs', 'run', ...options).status).toBe(0);
 
   const { status, stdout } = node('dist/test/tiers/ci-summary.js', directory);
-  expect(stdout).toMatch(/slowest test files\n +\d+ s {2}test\/optimizer-kernel.test.js\n/);
+  expect(stdout).toMatch(/slowest test files\n +\d+ s {2}test\/gate-transit-kernel.test.js\n/);
   expect(stdout).toMatch(/ci: failed: .*needs a tool\nThe test was skipped/);
   expect(stdout).toMatch(/ci: failed: lint \(exit code 1\)\nunused variable\n2 passed, 2 failed, 1 skipped\n$/);
   expect(status).toBe(1);

@@ -1,7 +1,5 @@
 /** Runs guest/bond-ports.ts, which tests single ports of active-backup and LACP bonds. */
 
-import { join } from 'node:path';
-import { buildRelease } from '../release.js';
 import type { VmCase } from './case.js';
 import { fetchGuestTools, hostProgram } from './kernel.js';
 
@@ -13,7 +11,6 @@ export const BOND_PORTS_CASE: VmCase = {
   title: 'a port of a bond fails without losing its carrier',
   extendImage: (image) => {
     image.program('bridge', hostProgram('bridge'), fetchGuestTools());
-    image.tree('baton/release', join(buildRelease('0.7.0'), '../..'), (name) => /\.(ts|map)$/.test(name));
   },
   run: async (fixture) => {
     const machine = await fixture.boot('guest');

@@ -18,7 +18,7 @@ import type { LocalNode } from './local-daemon.js';
 /** batond would prefer the configuration in its state directory to a new file (rule F8). */
 export async function assertNoEarlierCluster(self: LocalNode, otherNode = 'another node'): Promise<void> {
   const status = await readStatus(self);
-  const revision = status?.alarms.find(({ what }) => what === 'node-removed')?.details?.['revision'];
+  const revision = status?.alarms.find(({ what }) => what === 'node-removed')?.details['revision'];
   if (typeof revision === 'number') {
     throw new CommandFailure(
       `${self.name} was removed from cluster ${status!.cluster} by revision ${revision}, and batond is still running here\nIf that is the latest revision, you can undo it. Run on ${otherNode}: baton rollback`,

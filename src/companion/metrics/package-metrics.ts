@@ -49,7 +49,7 @@ function isWanted({ state, enabled, reasons }: PackageStatus): boolean {
   return enabled && !causeTraits(reasons?.[0]?.cause ?? '').isHeld;
 }
 
-/** With `failover: manual`, and in version 0.4.0, the status makes no prediction for an exclusive package that lacks fencing. */
+/** With `failover: manual`, the status makes no prediction for an exclusive package that lacks fencing. */
 function isReady({ name, state, node, ready }: PackageStatus, cluster: Cluster): boolean | undefined {
   if (ready !== undefined || state !== 'running' || node === null) return ready?.ok;
   const pkg = cluster.packages.find((it) => it.name === name);

@@ -11,7 +11,7 @@ export type Occurrence = Omit<Condition, 'over' | 'since'> & { failover?: Failov
 
 export interface IncidentMember extends Occurrence {
   over?: string;
-  /** It is set unless the member has no duration. Versions up to 0.4.0 stored a clause here, and need it after a downgrade. */
+  /** It is set unless the member has no duration. The stored format has a text here, of which only the presence matters. */
   past?: string | undefined;
   /** Versions up to 0.4.0 also stored problems that had not lasted long enough to be reported. */
   counts: boolean;

@@ -43,7 +43,7 @@ export function gateOutageSubjects(
   { node, alarms }: NodeStatus,
   { kind, severity }: Fact,
 ): { subject?: string; over?: string } {
-  const blockedMs = alarms.find(({ what }) => what === kind)?.details?.['blockedMs'];
+  const blockedMs = alarms.find(({ what }) => what === kind)?.details['blockedMs'];
   const gate = `baton's gate on ${node}`;
   if (typeof blockedMs === 'number') return { subject: `${gate} caused an outage of ${formatTimeSpan(blockedMs)}` };
   if (kind !== 'gate-refused' || severity !== 'critical') return {};

@@ -81,8 +81,7 @@ export function activateCommittedRevision(context: ReconfigContext): boolean {
   // A node that rolled back on its own can learn from the arbiter alone that the revision passed its probation.
   const isInformed =
     hasQuorumForConfig || (hasQuorum && file.departs === 'went-back' && clusterState.file !== undefined);
-  // Fall back to the newest known revision, because a coordinator that runs an older version of baton omits the
-  // revision from the cluster state.
+  // Fall back to the newest known revision, because a stored cluster state may not name one.
   const applied = clusterState?.file ?? known.revision;
   if (
     membershipState.kind === 'off' ||

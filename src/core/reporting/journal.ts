@@ -99,9 +99,9 @@ export function alarmStatus({ raisedAs: _raisedAs, ...alarm }: RaisedAlarm): Ala
  * ones may describe the instant in which the fault was half repaired.
  */
 export function alarmClearedEvent(now: Ms, alarm: RaisedAlarm, evidence?: object): ReturnType<typeof alarmEvent> {
-  const { what, about, since } = alarm;
+  const { what, about, details, since } = alarm;
   const { text, statement } = alarm.raisedAs ?? alarm;
-  const raised = { what, about, since, text, ...(statement && { statement }) };
+  const raised = { what, about, details, since, text, ...(statement && { statement }) };
   return alarmEvent('alarm-cleared', now, raised, { ...evidence, text, forMs: now - since });
 }
 

@@ -59,7 +59,7 @@ export type FaultPlace =
 
 /** A fault that explains some rows of the table of paths. */
 export type LinkFaultStatus = FaultPlace & {
-  /** The state of those rows. Version 0.4.0 reports only lossy paths, and omits it. */
+  /** The state of those rows. If it is absent, they are lossy. */
   state?: FaultyPathState;
   lossRatio: number;
   /** Set if small frames pass. `lossRatio` then applies to full-size frames. */
@@ -97,7 +97,7 @@ export interface SwitchPort {
   port: string;
   /** Some switches send another one on each port. Use `isSameSwitch` or `nameSwitches` to compare switches. */
   chassisId: string;
-  /** The ID and the description are absent if they are the same as `port`. Version 0.4.0 has none of these three fields. */
+  /** The ID and the description are absent if they are the same as `port`. */
   portId?: string;
   portDescription?: string;
   managementAddress?: string;

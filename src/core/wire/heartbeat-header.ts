@@ -9,8 +9,7 @@
  * cluster state.
  *
  * The flags other than `HELD` apply only to packages with programs, and the provider states only to packages with
- * provider addresses. Older versions
- * never see them, because they reject such a configuration and ignore heartbeats from nodes with a different one.
+ * provider addresses.
  */
 
 import type { WireStateVersion } from './membership-message.js';

@@ -7,7 +7,7 @@
  *   38  sender: node, NIC                                               2 strings
  *    .  number of the sending member · members · proven members         1 · 2 · 2
  *    .  heard: count 1, each node string · NIC string · members 2
- *    .  flags, which version 0.8.0 neither sends nor reads               1
+ *    .  flags                                                            1
  *
  * The ports of a bond are numbered in the order of their names, and a set of members has one bit for each.
  */

@@ -69,9 +69,9 @@ export interface PollFrame {
    * frame.
    */
   poller: boolean;
-  /** Set if the sender understands link probes. A daemon before version 0.4.0 would report them as foreign frames. */
+  /** Set if the sender understands link probes. Version 0.12.0 sends none to a peer without this flag. */
   takesProbes?: true;
-  /** Absent if none of its facts holds, and in frames of versions before 0.5.0. */
+  /** Absent if none of its facts holds. */
   presence?: NodePresence;
   node: string;
   nic: string;

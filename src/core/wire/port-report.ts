@@ -1,5 +1,5 @@
 /**
- * Encodes what the sender knows about the ports of virtual IPs as a heartbeat part, which versions up to 0.4.0 ignore.
+ * Encodes what the sender knows about the ports of virtual IPs as a heartbeat part.
  * Each entry has 21 bytes:
  *
  *   virtual IP's index in configuration order 3 · port 2 · flags 2 · tag of the placement 2 · verdict 1 · fault 1 ·

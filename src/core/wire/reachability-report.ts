@@ -12,7 +12,7 @@ import { PART_KIND, type HeartbeatPart } from './part.js';
 /**
  * `pending` means that there is no result under this placement yet, and `suspect` that the first attempts have failed.
  * `inconclusive` means that the control fails as well. A derived probe that fails is `overruled` if clients are answered,
- * and `unproven` if nothing else shows that they fail. Version 0.4.0 reads both as `inconclusive`.
+ * and `unproven` if nothing else shows that they fail.
  */
 const RESULTS = ['pending', 'suspect', 'passes', 'fails', 'inconclusive', 'overruled', 'unproven'] as const;
 export type ProbeResult = (typeof RESULTS)[number];

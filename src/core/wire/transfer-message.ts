@@ -23,8 +23,8 @@ export type ConfigTransferMessage =
   | { says: 'want'; id: ConfigTextId; from: number }
   /**
    * Asks a node to validate that text against its host. With `afresh`, it must not reuse a recent result. With
-   * `forRestart`, it omits what only rules out a change while the cluster runs. Version 0.4.0 does not know that field,
-   * and does not repeat it in its verdict. Only with `triesCommands` may the node run the text's `command` checks.
+   * `forRestart`, it omits what only rules out a change while the cluster runs. The verdict repeats that field.
+   * Only with `triesCommands` may the node run the text's `command` checks.
    */
   | { says: 'check'; token: string; id: ConfigTextId; afresh: boolean; forRestart?: true; triesCommands?: true }
   | ({ says: 'verdict'; token: string; forRestart?: true } & NodeConfigValidation)

@@ -22,8 +22,8 @@ export class PathSampler {
     const sampledAt = new Map<string, Ms>();
     const samples = this.#counters.update(measuredPaths(table)).flatMap((path) => {
       const { from, to, added, jitterMs = 0 } = path;
-      // The moving average would hide the spread. It is all that a node of version 0.4.0 reports.
-      const roundTripMs = path.lastRoundTripMs ?? path.roundTripMs;
+      // The moving average would hide the spread.
+      const roundTripMs = path.lastRoundTripMs;
       const key = pathKey(path);
       const previous = this.#sampledAt.get(key);
       const isDead = path.state === 'dead';

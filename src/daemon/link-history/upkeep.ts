@@ -12,7 +12,7 @@ import { linesOfFile, type Tier } from './tier.js';
 /** Lets the thread serve others if a job has run for a while. It rejects if the job must end. */
 export type Pause = () => Promise<void>;
 
-/** The oldest comes first. They are left in place, so that a downgrade still finds them. */
+/** The oldest comes first. They are left in place. */
 const RELEASED_FILES = ['links.jsonl.4', 'links.jsonl.3', 'links.jsonl.2', 'links.jsonl.1', 'links.jsonl'];
 
 export async function importReleasedFiles(stateDir: string, finest: Tier, now: number, pause: Pause): Promise<void> {

@@ -157,10 +157,6 @@ function factsOf(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLookup): Av
   const isRemoved = hasNodeAlarm(status, 'node-removed');
   const isFenced =
     state !== 'running' && status.membership?.fences?.some((it) => it.node === node && it.state === 'shut');
-  const releasedDoubt =
-    (peer?.isRestarting && 'restarting') ??
-    (pkg.isOnUnheardNode && 'heard-by-coordinator') ??
-    (pkg.mayBeServedAlone && 'needs-no-lease');
   return {
     state,
     node,
@@ -168,13 +164,11 @@ function factsOf(status: NodeStatus, pkg: PackageStatus, alarm: AlarmLookup): Av
     forMs: status.now - pkg.since,
     nodeHealth: !isRemoved && isNodeOnline(status, node ?? '') ? 'online' : peer?.health === 'lost' ? 'lost' : 'absent',
     decision: pkg.reasons?.[0]?.cause,
-    // A daemon of version 0.2.0 does not report `isStopped`.
-    isStopped:
-      pkg.isStopped ?? (status.halted.length > status.peers.length && state !== 'starting' && !alarm('package-down')),
+    isStopped: pkg.isStopped === true,
     isInMaintenance: status.maintenance === true,
     isServedByOther: pkg.isServedByOther ?? alarm('address-in-use') !== undefined,
     isOverdue: alarm('package-down') !== undefined,
-    mayServe: isFenced ? null : (pkg.mayServe ?? releasedDoubt ?? null),
+    mayServe: isFenced ? null : (pkg.mayServe ?? null),
     isolation: isRemoved ? 'not-member' : findIsolation(status),
     fault: state === 'running' ? faultOf(status, pkg, alarm) : null,
   };
@@ -222,7 +216,7 @@ function explain(
 ): Pick<ServiceState, 'reason' | 'blockers'> {
   const { node, cause, doubt } = record;
   const isPlacement = (cause === 'node' || cause === 'other') && doubt !== 'heard-by-coordinator';
-  let blockers = alarm('package-down')?.details?.['reasons'] as Reason[] | undefined;
+  let blockers = alarm('package-down')?.details['reasons'] as Reason[] | undefined;
   const why = doubt && UNCHECKED_SERVICE[doubt];
   if (why) {
     const text = `${cause === 'node' ? node : 'its former node'} is offline, but ${why} it may still be serving the package`;
@@ -354,7 +348,7 @@ function lacksDefaultRoute({ alarms }: NodeStatus, { addresses }: PackageStatus)
   const families = addresses.map((address) => (address.includes(':') ? 6 : 4));
   return alarms.some(
     ({ what, details }) =>
-      what === 'no-way-out' && details?.['table'] === undefined && families.some((it) => it === details?.['family']),
+      what === 'no-way-out' && details['table'] === undefined && families.some((it) => it === details['family']),
   );
 }
 

@@ -36,7 +36,7 @@ export function blameMissingAddress(status: NodeStatus, consequence: string): Pa
 export function explainUnansweredWithoutAddress(status: NodeStatus, service: ServiceState): PackageCause | undefined {
   const isAffected = status.alarms.some(
     ({ what, about, details }) =>
-      what === 'unsuitable' && about.package === service.name && details?.['lacksOwnAddress'] === true,
+      what === 'unsuitable' && about.package === service.name && details['lacksOwnAddress'] === true,
   );
   if (service.cause !== 'address' || !isAffected || missingAddressAlarms(status).length === 0) return undefined;
   const cause = blameMissingAddress(status, service.reason);

@@ -56,7 +56,7 @@ function stoppedNodes({ peers }: NodeStatus, nics: readonly string[]): Suspected
 }
 
 /** Returns the link details that this node and its peers have reported, by `node/nic`. */
-export function linksByNic({ node, nics, peers }: NodeStatus): Record<string, LinkDetails> {
+function linksByNic({ node, nics, peers }: NodeStatus): Record<string, LinkDetails> {
   return Object.fromEntries([
     ...nics.flatMap(({ name, link }) => (link ? [[`${node}/${name}`, link] as const] : [])),
     ...peers.flatMap((peer) =>

@@ -6,8 +6,6 @@ import type { FaultyPathState, LinkFaultStatus, LinkQualityStatus } from '../../
 import type { NodeStatus, PeerStatus } from '../../core/status.js';
 import { isNodeOnline } from '../alarm/heard.js';
 import { isOwnProblem } from '../diagnosis/path-findings.js';
-import { configuredNics } from '../host-nics.js';
-import { linksByNic } from './connectivity.js';
 import { networkFaultSentence } from './fault-text.js';
 import { unlocatedLoss } from './loss-findings.js';
 
@@ -27,7 +25,6 @@ export function summarizeFaults(
   status: NodeStatus,
   nets: readonly MeasuredNet[] = status.nets.map(({ name, quality }) => ({ net: name, quality })),
 ): FaultSummary[] {
-  const links = linksByNic(status);
   const offline = new Set<string>();
   // Networks that share a standby report the same faults, which count for the first of them.
   const found = new Map<string, FaultSummary>();
@@ -37,13 +34,13 @@ export function summarizeFaults(
       const nodes = offlineNodesBehind(status, fault);
       for (const node of nodes) offline.add(node);
       if (nodes.length === 0) {
-        add(JSON.stringify(fault), { state: fault.state ?? 'lossy', text: networkFaultSentence(net, fault, links) });
+        add(JSON.stringify(fault), { state: fault.state ?? 'lossy', text: networkFaultSentence(net, fault) });
       }
     }
     const loss = quality && unlocatedLoss(quality);
     if (loss) add(loss, { state: 'lossy', text: `On network ${net}, ${loss}` });
   }
-  const members = configuredNics(status).filter(({ net }) => nets.some((it) => it.net === net));
+  const members = status.configuredNics.filter(({ net }) => nets.some((it) => it.net === net));
   // The paths of a node that is stopped or was never heard are unknown, so the locator has nothing to explain.
   const peers = status.peers.filter(({ node }) => offline.has(node) || members.some((it) => it.node === node));
   const senders = nets.flatMap(({ quality }) => quality?.paths ?? []).map(({ from }) => nodeOf(from));

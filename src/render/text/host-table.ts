@@ -1,7 +1,7 @@
 /** Formats the links of the whole cluster, with a row for each host and a column for each network. */
 
 import type { ConfiguredNics, NodeStatus } from '../../core/status.js';
-import { configuredNics, networkNames, nicCondition, standbyInUse } from '../host-nics.js';
+import { networkNames, nicCondition, standbyInUse } from '../host-nics.js';
 import { nodeStateText } from './cluster-text.js';
 import type { Colorizer } from './colors.js';
 import { formatLatency } from './link-words.js';
@@ -26,7 +26,7 @@ interface NetworkColumn {
  * continue in further tables.
  */
 export function hostTable(status: NodeStatus, paint: Colorizer, width: number, nets = networkNames(status)): string[] {
-  const configured = configuredNics(status);
+  const configured = status.configuredNics;
   const hosts = [...new Set([...configured.map(({ node }) => node), ...status.peers.map(({ node }) => node)])];
   const labels = hosts.map((host) => [
     host === status.node ? paint.bold(host) : host,
@@ -101,6 +101,6 @@ function roundTripTo(status: NodeStatus, { node, net, nics }: ConfiguredNics): n
   if (own === undefined || node === status.node) return undefined;
   const ownNic = own.carrier ?? status.nics.find((nic) => nic.net === net)?.name;
   const ends = [`${status.node}/${ownNic}`, `${node}/${nics[0]}`];
-  const paths = own.quality?.paths.filter(({ from, to }) => ends.includes(from) && ends.includes(to));
+  const paths = own.quality.paths.filter(({ from, to }) => ends.includes(from) && ends.includes(to));
   return paths?.find(({ roundTripMs }) => roundTripMs !== undefined)?.roundTripMs;
 }

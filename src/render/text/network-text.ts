@@ -2,7 +2,6 @@
 
 import type { NodeStatus } from '../../core/status.js';
 import { describeAlarms } from '../alarm/describe.js';
-import { configuredNics } from '../host-nics.js';
 import { coverageOf, describeCoverage } from '../path-coverage.js';
 import type { Colorizer } from './colors.js';
 import { summarizeFaults } from './fault-summary.js';
@@ -27,7 +26,7 @@ function networkVerdict(net: string, status: NodeStatus, paint: Colorizer): stri
   const alarms = describeAlarms(status).filter(({ about }) => about.net === net);
   const faults = located.length > 0 ? located : alarms.map(({ problem }) => problem);
   if (faults.length > 0) return faults.flatMap((text) => wrapWords(text).map(paint.bad));
-  const isEveryNicUp = configuredNics(status)
+  const isEveryNicUp = status.configuredNics
     .filter((it) => it.net === net)
     .every(({ node, nics }) => nics.every((nic) => nicFaultText(status, net, `${node}/${nic}`, paint) === null));
   if (!isEveryNicUp) {

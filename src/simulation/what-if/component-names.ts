@@ -31,7 +31,7 @@ export function resolveComponentNames(text: string, topology: Topology, wiring?:
     );
   }
   if (wiring === undefined) return [text];
-  if ('switch' in fault) return replace(fault.switch, bridgesOfSwitch(topology, wiring, fault.switch));
+  if ('switch' in fault) return replace(fault.switch, bridgesOfSwitch(topology, fault.switch));
   if ('trunk' in fault && fault.trunk !== undefined) {
     return replace(fault.trunk, cablesOfTrunk(topology, wiring, fault.trunk));
   }
@@ -53,8 +53,8 @@ function vlansOfCard(topology: Topology, node: string, card: string): string[] {
   return known.includes(card) ? [] : known.filter((nic) => nic.startsWith(`${card}.`));
 }
 
-function bridgesOfSwitch({ switches }: Topology, { vlanSwitches }: InferredWiring, name: string): string[] {
-  return vlanSwitches?.[name] ?? switches.filter((bridge) => bridge === name || bridge.startsWith(`${name}/`));
+function bridgesOfSwitch({ switches }: Topology, name: string): string[] {
+  return switches.filter((bridge) => bridge === name || bridge.startsWith(`${name}/`));
 }
 
 /** A trunk can be named in either direction, which decides what `in` and `out` mean. */
@@ -62,13 +62,8 @@ function cablesOfTrunk(topology: Topology, wiring: InferredWiring, name: string)
   const uplinks = Object.values(wiring.trunks)
     .flat()
     .map((cable) => splitTrunkNameIntoSwitches(cable, topology.switches));
-  const names = [
-    ...topology.switches.map((bridge) => bridge.split('/')[0]!),
-    ...Object.keys(wiring.vlanSwitches ?? {}),
-  ];
-  const [from = [], to = []] = splitTrunkNameIntoSwitches(name, names).map((end) =>
-    bridgesOfSwitch(topology, wiring, end),
-  );
+  const names = topology.switches.map((bridge) => bridge.split('/')[0]!);
+  const [from = [], to = []] = splitTrunkNameIntoSwitches(name, names).map((end) => bridgesOfSwitch(topology, end));
   return [...uplinks, ...uplinks.map(([a, b]) => [b, a] as const)].flatMap(([a, b]) =>
     from.includes(a) && to.includes(b) ? `${a}-${b}` : [],
   );

@@ -45,7 +45,7 @@ interface PeerEvidence {
   processes?: HostFacts['processes'];
 }
 
-const alarm = (what: string, text: string): Alarm => ({ since: 0, what, about: { node: 'beta' }, text });
+const alarm = (what: string, text: string): Alarm => ({ since: 0, what, about: { node: 'beta' }, text, details: {} });
 
 function findings({
   health = 'lost',
@@ -73,6 +73,7 @@ function findings({
         rxPackets: 1,
         txPackets: 1,
         hears: frames ? { 'beta/eth0': 20 } : {},
+        polls: { heard: 0, lost: 0 },
         heardBy: {},
         targets: {},
       },

@@ -160,7 +160,11 @@ describe('the charts', () => {
   const historyOf = (paths: LinkHistory['paths'], asked: LinkHistoryQuery[] = []) => ({
     linkHistory: (query: LinkHistoryQuery = {}): Promise<LinkHistory> => {
       asked.push(query);
-      return Promise.resolve({ until: 600_000, paths: paths.filter(({ from }) => from === (query.from ?? from)) });
+      return Promise.resolve({
+        until: 600_000,
+        paths: paths.filter(({ from }) => from === (query.from ?? from)),
+        spanMs: 86_400_000,
+      });
     },
   });
 

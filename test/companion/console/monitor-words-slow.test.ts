@@ -52,7 +52,7 @@ test('the alarms about the default route and the clock have no words about failo
     'clock-rate': alarmWords('clock-rate', { node: 'h2', leastPpm: 3000, mostPpm: 4000, limitPpm: 2000 }, place),
   };
   for (const [what, text] of Object.entries(words)) {
-    const alarm: Alarm = { ...text, what, since: 0, about: {} };
+    const alarm: Alarm = { ...text, what, since: 0, details: {}, about: {} };
     const { problem, effect, action } = describeAlarm(alarm, status);
     expect(`${problem} ${effect} ${action}`.match(FAILOVER_WORDS)).toBeNull();
   }

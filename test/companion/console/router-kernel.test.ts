@@ -179,7 +179,7 @@ describe.concurrent('with a connected viewer', () => {
     context.onTestFinished(() => one.close());
     const { beta, gamma } = one.others as Record<'beta' | 'gamma', (typeof one.others)[string]>;
     const now = 7e9;
-    beta.adds = { now, alarms: [{ since: now, what: 'log', about: {}, text: 'the disk is full' }] };
+    beta.adds = { now, alarms: [{ since: now, what: 'log', about: {}, text: 'the disk is full', details: {} }] };
     const line = { node: 'beta', time: '2030-01-01T00:00:00Z', cause: 'log', evidence: { text: 'the disk is full' } };
     beta.past.addLogLine({ ...line, at: now - 120_000, event: 'alarm-cleared' });
     beta.past.addLogLine({ ...line, at: now - 1000, event: 'alarm-raised' });

@@ -76,7 +76,7 @@ async function contradictionOn(cluster: SimulatedCluster, node: string): Promise
   const available = [...metric.samples({ status } as never, cluster.lab.clusterOf(node))][0]![1];
   const logged = cluster.journals[node]!.findLast(({ event }) => event === 'service')?.to ?? 'unknown';
   expect(available).toBe(state === 'unknown' ? null : state === 'up');
-  const alarmAgrees = alarm === undefined || state === 'down' || (state === 'unknown' && 'doubt' in alarm.details!);
+  const alarmAgrees = alarm === undefined || state === 'down' || (state === 'unknown' && 'doubt' in alarm.details);
   const logAgrees = logged === 'unknown' ? state !== 'up' : (logged === 'served') === (severity !== 'critical');
   return alarmAgrees && logAgrees ? null : `${node}: status ${state}, alarm ${alarm?.text}, log ${logged}`;
 }

@@ -27,12 +27,6 @@ test.each([
     'unknown',
     'critical',
   ],
-  [
-    'a silent node in a status of 0.5.0',
-    statusWith({ state: 'halted', mayBeServedAlone: true }, ['beta']),
-    'unknown',
-    'critical',
-  ],
   ['a failed check', statusWith(FAILING), 'down', 'critical'],
   ['a failed check while clients are answered', statusWith(ANSWERING), 'degraded', 'critical'],
 ])('%s has its verdict, and does not end an outage', (_, status, state, severity) => {

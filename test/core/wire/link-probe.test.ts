@@ -80,10 +80,10 @@ test('a shared row consists of the name of the NIC and the report', () => {
   expect(Buffer.from(bytes).toString('hex')).toBe('0465746830' + 'feedbeef' + '05' + '012c000f012c000f' + '00');
 });
 
-test('a truncated shared row is malformed, unless it lacks exactly the optional delays', () => {
+test('a truncated shared row is malformed', () => {
   const { bytes } = encodeSharedRowPart(ROW);
   const accepted = [...bytes.keys()].filter((length) => decodeSharedRowPart(bytes.subarray(0, length)) !== null);
-  expect(accepted).toEqual([bytes.length - 4 * REPORT_ENTRIES_MAX]);
+  expect(accepted).toEqual([]);
 });
 
 test('a shared row with an unknown state is malformed, and arbitrary bytes cause no exception', async () => {

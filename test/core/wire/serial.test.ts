@@ -33,7 +33,7 @@ describe('frames on a serial line', () => {
 
   it('the serial frame checksum is the CRC-32 of IEEE 802.3', async () => {
     expect(crc32(Buffer.from('123456789'))).toBe(0xcbf43926);
-    if (zlibCrc as unknown) await fc.assert(fc.property(payload, (bytes) => crc32(bytes) === zlibCrc(bytes)));
+    await fc.assert(fc.property(payload, (bytes) => crc32(bytes) === zlibCrc(bytes)));
   });
 
   it('serial frames contain zero bytes only as delimiters, and are decoded correctly from chunks of any size', async () => {

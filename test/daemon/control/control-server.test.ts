@@ -47,7 +47,7 @@ beforeEach(async () => {
   [asked, journal] = [[], []];
   handler = {
     status: () => Promise.resolve(STATUS),
-    linkHistory: () => Promise.resolve({ until: 0, paths: [] }),
+    linkHistory: () => Promise.resolve({ until: 0, paths: [], spanMs: 86_400_000 }),
     clusterFile: () => ({ path: '', text: 'x'.repeat(1 << 20) }),
     file: () => Promise.resolve(DONE),
     ask: (request) => Promise.resolve(asked.push(request)).then(() => DONE),

@@ -15,7 +15,7 @@ import { writeNewKeyFile } from '../../../src/config/key.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import { packageRoot } from '../../../src/config/version.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';
-import { SELECTED_RELEASES, shippedClusterFiles, whyReleasesUnavailable } from '../../release.js';
+import { RELEASES, shippedClusterFiles, whyReleasesUnavailable } from '../../release.js';
 
 const reason = kernelLabUnavailableReason() ?? whyReleasesUnavailable();
 
@@ -69,7 +69,7 @@ function startWith(sample: string, addresses: string[] = [], prepare?: (state: s
 describe.skipIf(reason)(`batond passes its startup checks ${reason ?? ''}`, () => {
   const started = new Set<string>();
 
-  test.each(SELECTED_RELEASES)('with every file that %s shipped and ran', { timeout: 600_000 }, (release) => {
+  test.each(RELEASES)('with every file that %s shipped and ran', { timeout: 600_000 }, (release) => {
     const files = shippedClusterFiles(release);
     const accepted = Object.entries(DIGESTS[release]!).filter(([, digest]) => digest !== null);
     expect(accepted).not.toEqual([]);

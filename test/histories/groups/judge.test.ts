@@ -208,5 +208,5 @@ test.each<Case>([
     candidate: experienceOf(history, candidate),
     reference: experienceOf(history, reference),
   };
-  expect(judgeGroup(comparison, acceptedAgainst('0.11.0', GROUP_TRADE_OFFS))).toEqual(verdict);
+  expect(judgeGroup(comparison, acceptedAgainst('staying-put', GROUP_TRADE_OFFS))).toEqual(verdict);
 });

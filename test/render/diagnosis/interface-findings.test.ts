@@ -8,7 +8,9 @@ function problemsWith(primary: Partial<NicStatus>): Problem[] {
   const { status } = daemonWithQuality(LOSSY);
   Object.assign(status.nics[0]!, primary);
   if (primary.reason === 'lossy') {
-    status.alarms = [{ since: 0, what: 'link-degraded', about: { nic: 'eth0' }, text: 'eth0 on alpha loses 5%' }];
+    status.alarms = [
+      { since: 0, what: 'link-degraded', about: { nic: 'eth0' }, text: 'eth0 on alpha loses 5%', details: {} },
+    ];
   }
   return diagnose(status);
 }

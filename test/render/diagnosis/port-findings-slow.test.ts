@@ -19,7 +19,7 @@ test('both nodes name a dead LACP member until it is repaired', async () => {
 
   const withVlan = structuredClone(status('alpha'));
   withVlan.nics.push({ ...structuredClone(withVlan.nics[0]!), name: 'bond0.7' });
-  withVlan.nets[0]!.quality!.attachments = { 'alpha/bond0': [{ switch: 'lan', port: 'Gi7', bondPort: 'eth1' }] };
+  withVlan.nets[0]!.quality.attachments = { 'alpha/bond0': [{ switch: 'lan', port: 'Gi7', bondPort: 'eth1' }] };
   expect(diagnose(withVlan).map(({ text }) => text)).toEqual([expect.stringContaining('switch lan, port Gi7')]);
   // Each member is now the last that works in one VLAN.
   withVlan.nics[1]!.ports = [

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { LinkFaultStatus, LinkQualityStatus } from '../../../src/core/reporting/link-status.js';
 import { noColors } from '../../../src/render/text/colors.js';
-import { connectivityByNetwork, hasFault, linksByNic } from '../../../src/render/text/connectivity.js';
+import { connectivityByNetwork, hasFault } from '../../../src/render/text/connectivity.js';
 import { faultSentence } from '../../../src/render/text/fault-text.js';
 import { formatLoss } from '../../../src/render/text/link-words.js';
 import { linksText } from '../../../src/render/text/links-text.js';
@@ -105,16 +105,26 @@ test.each<[string, Partial<LinkQualityStatus>, RegExp, boolean]>([
 
 test.each<[LinkFaultStatus, string]>([
   [
-    { kind: 'interface', nic: 'alpha/eth1', direction: 'receives', lossRatio: 0.2, isOnlyLarge: true },
+    {
+      kind: 'interface',
+      nic: 'alpha/eth1',
+      direction: 'receives',
+      lossRatio: 0.2,
+      isOnlyLarge: true,
+      attachments: [
+        { switch: 'sw-b', port: 'Gi1/0/7' },
+        { switch: 'sw-c', port: '1' },
+      ],
+    },
     'alpha/eth1 loses 20% of the full-size frames that it receives (switch sw-b, port Gi1/0/7; switch sw-c, port 1).',
   ],
   [
-    { kind: 'trunk', sides: [['alpha/eth0', 'beta/eth0'], ['gamma/eth1']], lossRatio: 0.2 },
+    { kind: 'trunk', sides: [['alpha/eth0', 'beta/eth0'], ['gamma/eth1']], switches: [['sw-a'], []], lossRatio: 0.2 },
     'between switch sw-a (alpha/eth0, beta/eth0) and the switch of gamma/eth1 are lost',
   ],
   [{ kind: 'path', from: 'alpha/eth0', to: 'beta/eth0', lossRatio: 0.012 }, 'The fault could be at either end'],
 ])('the sentence for the fault %j says where it is', (fault, text) => {
-  expect(faultSentence(fault, linksByNic(daemonWithQuality(CLEAN).status))).toContain(text);
+  expect(faultSentence(fault)).toContain(text);
 });
 
 test('a routed network has a matrix of its measured paths, in which an unmeasured pair is not a fault', () => {

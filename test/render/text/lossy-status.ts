@@ -17,7 +17,15 @@ export const LOSSY: LinkQualityStatus = {
   paths: cleanPaths().map((path) =>
     path.from === 'alpha/eth0' ? { ...path, state: 'lossy', lost: 5, lossRatio: 0.05 } : path,
   ),
-  faults: [{ kind: 'interface', nic: 'alpha/eth0', direction: 'sends', lossRatio: 0.05 }],
+  faults: [
+    {
+      kind: 'interface',
+      nic: 'alpha/eth0',
+      direction: 'sends',
+      lossRatio: 0.05,
+      attachments: [{ switch: 'sw-a', port: 'Gi1/0/7' }],
+    },
+  ],
 };
 
 export function pluggedInto(name: string, port: string): LinkDetails {
@@ -38,6 +46,7 @@ export function daemonWithQuality(quality: LinkQualityStatus): DaemonStatus {
     rxPackets: 0,
     txPackets: 0,
     hears: {},
+    polls: { heard: 0, lost: 0 },
     heardBy: {},
     targets: {},
   });

@@ -1,6 +1,6 @@
 /**
- * Checks that a seed produces a byte-identical trace on the oldest supported Node and on the fastest. The other
- * simulations therefore need to run on only one of them.
+ * Checks that a seed produces a byte-identical trace with V8's defaults, which users have, and with the flags under
+ * which the other simulations run.
  *
  * In CI, test/simulation/explorer/exploration-slow.test.ts covers this feature.
  * @module-tag release
@@ -14,8 +14,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { MutantBuilder } from '../../mutants/build.js';
 import type { SeedResultLine, ExplorerRequest } from '../../mutants/subject.js';
-import { FASTEST_NODE_VERSION, installNode, simulatorFlags } from '../../other-node.js';
 import { repetitions } from '../../repetitions.js';
+import { SIMULATOR_FLAGS } from '../../simulator-flags.js';
 
 /** Each is a minute or so of virtual time, twice. All 200: `BATON_REPEAT=10`. */
 const SEEDS = repetitions(20);
@@ -34,21 +34,17 @@ afterAll(async () => {
   removeDirectory(folder);
 });
 
-async function hashesOn(version: number): Promise<string[]> {
+async function hashesWith(flags: string[]): Promise<string[]> {
   const options = { timeout: HOUR_MS, maxBuffer: 1 << 28 };
   const order: ExplorerRequest = { aim: null, from: 1, to: SEEDS, untilCaught: false };
-  const { stdout } = await promisify(execFile)(
-    installNode(version),
-    [...simulatorFlags(version), explorer, JSON.stringify(order)],
-    options,
-  );
+  const { stdout } = await promisify(execFile)(process.execPath, [...flags, explorer, JSON.stringify(order)], options);
   const lines = stdout.trim().split('\n');
   return lines.map((line) => (JSON.parse(line) as SeedResultLine).traceHash);
 }
 
-test(`each seed produces the same trace on Node 20 and ${FASTEST_NODE_VERSION}`, { timeout: HOUR_MS }, async () => {
-  const oldest = await hashesOn(20);
-  expect(oldest).toHaveLength(SEEDS);
-  expect(new Set(oldest).size).toBe(SEEDS);
-  expect(await hashesOn(FASTEST_NODE_VERSION)).toEqual(oldest);
+test("each seed produces the same trace with and without the simulator's flags", { timeout: HOUR_MS }, async () => {
+  const hashes = await hashesWith([]);
+  expect(hashes).toHaveLength(SEEDS);
+  expect(new Set(hashes).size).toBe(SEEDS);
+  expect(await hashesWith(SIMULATOR_FLAGS)).toEqual(hashes);
 });

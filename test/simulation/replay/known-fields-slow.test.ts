@@ -20,7 +20,7 @@ const SAMPLES = readdirSync(here)
   .flatMap((release) => readdirSync(join(here, release)).map((name) => `${release}/${name}`));
 
 const source = join(here, '../../../src/core/node.ts');
-const options = { strict: true, module: ts.ModuleKind.NodeNext, lib: ['lib.es2023.d.ts'], types: [] };
+const options = { strict: true, module: ts.ModuleKind.NodeNext, lib: ['lib.esnext.d.ts'], types: [] };
 const program = ts.createProgram([source], options);
 const checker = program.getTypeChecker();
 const NODE_STATE = checker.getTypeAtLocation(

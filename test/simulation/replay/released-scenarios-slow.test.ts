@@ -1,5 +1,5 @@
 /**
- * Every version records the scenarios that it shipped. This version must show all recorded events and invent no violation.
+ * This version and the last release record the scenarios that they ship. This version must show all recorded events and invent no violation.
  * With a fraction in `BATON_REPEAT`, the seed selects a sample of each version's scenarios.
  *
  * In CI, test/simulation/replay/earlier-releases-slow.test.ts covers this feature.
@@ -17,16 +17,16 @@ import { listScenarios, parseScenario, scenarioPath } from '../../../src/simulat
 import { openRecording } from '../../../src/simulation/replay/recording-file.js';
 import { replayRecordings } from '../../../src/simulation/replay/replay.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
-import { simulatorFlags } from '../../other-node.js';
 import {
-  buildRelease,
-  SELECTED_RELEASES,
+  buildLastRelease,
+  LAST_RELEASE,
   shippedScenarios,
   whyReleasesUnavailable,
   type Release,
 } from '../../release.js';
 import { repetitions } from '../../repetitions.js';
 import { inSeededOrder } from '../../sample.js';
+import { SIMULATOR_FLAGS } from '../../simulator-flags.js';
 
 const RECORDING_TIMEOUT_MS = 3_600_000;
 
@@ -60,9 +60,9 @@ function testScenarios(scenarios: Record<string, () => string>, release: Release
     folder = createTempDirectory('released');
     for (const { file, text } of sample) writeFileSync(join(folder, file), text);
     const files = sample.map(({ file }) => join(folder, file));
-    const baton = release === null ? 'bin/baton.js' : buildRelease(release);
+    const baton = release === null ? 'bin/baton.js' : buildLastRelease();
     const words = [baton, 'scenario', 'run', ...files, '--quiet', '--record', folder];
-    await promisify(execFile)(process.execPath, [...simulatorFlags(), ...words]);
+    await promisify(execFile)(process.execPath, [...SIMULATOR_FLAGS, ...words]);
   }, RECORDING_TIMEOUT_MS);
   afterAll(() => removeDirectory(folder));
 
@@ -94,7 +94,5 @@ const reason = whyReleasesUnavailable();
 if (reason !== null) {
   test.skip(`recorded by a release ${reason}`);
 } else {
-  for (const release of SELECTED_RELEASES) {
-    describe(`recorded by ${release}:`, () => testScenarios(shippedScenarios(release), release));
-  }
+  describe(`recorded by ${LAST_RELEASE}:`, () => testScenarios(shippedScenarios(LAST_RELEASE), LAST_RELEASE));
 }

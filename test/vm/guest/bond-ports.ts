@@ -31,7 +31,6 @@ import { advertiseSwitchPorts } from './cluster.js';
 const QUIET_MS = 4000;
 const SWITCH_PORTS = NODES.flatMap((node) => PORTS.map((port) => `${node}-${port}`));
 const STEER: BatonOptions = { bondPorts: 'steer' };
-const OLD_PEER: BatonOptions = { programOfBeta: '/baton/release/bin/baton.js' };
 
 type Case = (daemons: Daemons) => Promise<void>;
 
@@ -115,14 +114,6 @@ const peerDies = blamesNoPort('the peer dies', async ({ beta }) => {
   await dropFrames(['beta-eth0', 'beta-eth1'], 'dead');
 });
 
-async function acceptsOldPeer({ alpha, beta }: Daemons): Promise<void> {
-  await sleep(QUIET_MS);
-  await expectPorts(alpha, /up/);
-  assert.match(beta.log(), /batond 0\.7\.0 /);
-  assert.deepEqual([portEvents(alpha), await activeNodes()], [[], ['alpha']]);
-  console.log('  no port is blamed beside a daemon of 0.7.0');
-}
-
 async function showsSwitchPorts({ alpha }: Daemons): Promise<void> {
   advertiseSwitchPorts();
   await sleep(2500);
@@ -172,8 +163,6 @@ const SITES: Record<string, [bond: string, Layout, BatonOptions, Case[]]> = {
     {},
     [...PORT_FAULTS.map(namesSecondPort), routerDies, pollsAreFiltered, namesPortOutsideAggregate, peerDies],
   ],
-  'old-peer': [ACTIVE_BACKUP, 'vlan-aware-bridge', OLD_PEER, [acceptsOldPeer, namesSecondPort('dead')]],
-  'lacp-old-peer': [LACP, 'vlan-aware-bridge', OLD_PEER, [acceptsOldPeer, namesSecondPort('mute')]],
 };
 
 for (const name of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(SITES)) {

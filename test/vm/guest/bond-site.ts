@@ -68,7 +68,6 @@ export interface ClientExperience {
 export interface BatonOptions {
   bondPorts?: 'steer';
   mac?: string;
-  programOfBeta?: string;
 }
 
 /** The MAC addresses are fixed, because the choice of an LACP member depends on them. */
@@ -147,7 +146,7 @@ export type Daemons = Record<NodeName, DaemonProcess>;
 /** Runs batond with the default timing on both nodes. An error of `use` gets the ends of their logs. */
 export async function withBaton<T>(
   nic: string,
-  { bondPorts, mac, programOfBeta }: BatonOptions,
+  { bondPorts, mac }: BatonOptions,
   use: (daemons: Daemons) => Promise<T>,
 ): Promise<T> {
   const folder = createTempDirectory('bonds', '/var/lib');
@@ -169,7 +168,6 @@ export async function withBaton<T>(
   const daemonOn = (node: NodeName): DaemonProcess =>
     new DaemonProcess({ node, namespace: node, folder: `${folder}/${node}`, config });
   const daemons = { alpha: daemonOn('alpha'), beta: daemonOn('beta') };
-  if (programOfBeta) daemons.beta.program = programOfBeta;
   try {
     await Promise.all(NODES.map((node) => daemons[node].start()));
     await waitUntilServed();

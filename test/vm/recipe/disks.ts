@@ -30,8 +30,8 @@ const MASKED_GENERATORS = [
   ...['system-update', 'sysv', 'veritysetup'],
 ];
 
-/** On an emulated processor, V8's optimizing compiler would keep a guest busy for minutes after each start of batond. */
-const V8_FLAG = '--no-opt';
+/** On an emulated processor, V8's optimizing compilers would keep a guest busy for minutes after each start of batond. */
+const V8_FLAGS = ['--no-opt', '--no-maglev'];
 
 export interface HostIdentity {
   name: string;
@@ -70,7 +70,7 @@ export function writeBatonFiles(folder: string, v8Flags: readonly string[]): voi
 
 /** Fills `folder` with baton and Node.js, and returns a disk with the same files. */
 export function batonDisk(folder: string): string {
-  writeBatonFiles(folder, [V8_FLAG]);
+  writeBatonFiles(folder, V8_FLAGS);
   makeFileSystem(folder, `${folder}.img`, '500M');
   return `${folder}.img`;
 }
@@ -105,7 +105,7 @@ export function hostFiles({ name, address, masked }: HostIdentity, addresses: Re
   for (const unit of ['batond.service', 'baton-gate.service']) {
     image.text(`usr/lib/systemd/system/${unit}`, readFileSync(new URL(`docs/${unit}`, packageRoot()), 'utf8'));
   }
-  image.text('usr/local/bin/node', `#!/bin/sh\nexec /srv/shared/node ${V8_FLAG} "$@"\n`, 0o755);
+  image.text('usr/local/bin/node', `#!/bin/sh\nexec /srv/shared/node ${V8_FLAGS.join(' ')} "$@"\n`, 0o755);
   image.link('usr/local/bin/baton', '/srv/shared/baton/bin/baton.js');
   image.link('usr/share/doc/baton/examples', '/srv/shared/examples');
   image.text('usr/local/sbin/power-switch', guestFile('power-switch'), 0o755);

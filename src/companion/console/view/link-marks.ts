@@ -21,11 +21,11 @@ export interface FaultMark {
 
 /** Returns a mark for each place of each fault, the worst fault first. */
 export function faultMarks({ matrices }: ConsoleSnapshot): FaultMark[] {
-  return matrices.flatMap(({ net, quality, links }) =>
+  return matrices.flatMap(({ net, quality }) =>
     (quality?.faults ?? []).flatMap((fault) => {
       const { state = 'lossy', alternatives = [] } = fault;
       const isPossible = alternatives.length > 0;
-      const text = faultSentence(fault, links);
+      const text = faultSentence(fault);
       return [fault, ...alternatives].map((place) => {
         const label = `${figureOf(fault, place)}${isPossible ? '?' : ''}`;
         return { net, place, state, isPossible, label, text };

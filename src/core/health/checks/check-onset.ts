@@ -45,7 +45,7 @@ export function handleCheckOnsets(
   }
 }
 
-/** Returns the onset that a peer last reported for a check. Release 0.3.0 reports none. */
+/** Returns the onset that a peer last reported for a check. */
 export function reportedCheckOnset(
   { checks }: HealthState,
   node: string,

@@ -5,7 +5,7 @@ import { isDeepEqual, type DecisionInputs } from '../../base/equality.js';
 import { NEVER } from '../../base/time.js';
 import type { AcceptedHeartbeat } from '../../environment.js';
 import type { HealthPort } from '../../health/membership-port.js';
-import { decodeCapabilities, encodeCapabilities, NO_CAPABILITIES } from '../../wire/capabilities.js';
+import { decodeCapabilities, encodeCapabilities } from '../../wire/capabilities.js';
 import { decodeHealthFlags, encodeHealthFlags, NO_HEALTH_FLAGS } from '../../wire/health-flags.js';
 import { decodeHeartbeatHeader, encodeHeartbeatHeader, type HeartbeatHeader } from '../../wire/heartbeat-header.js';
 import { PART_KIND } from '../../wire/part.js';
@@ -89,7 +89,7 @@ export function initialMembershipPeer(): MembershipState['peers'][string] {
     health: 'unheard',
     header: null,
     healthFlags: NO_HEALTH_FLAGS,
-    capabilities: NO_CAPABILITIES,
+    capabilities: null,
     incarnation: '',
     ...never,
   };
@@ -118,7 +118,7 @@ export function syncPeerHealthAndListLeaving(
       known.header = null;
       delete known.headerSequence;
       known.healthFlags = NO_HEALTH_FLAGS;
-      known.capabilities = NO_CAPABILITIES;
+      known.capabilities = null;
       forgetChunksFrom(state.follower, name);
     }
   }

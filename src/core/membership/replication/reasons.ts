@@ -1,7 +1,7 @@
 /**
  * Stores the reason for each package's placement in the cluster state. Reasons are committed with the placement, so
  * that every node can report them even after a restart or the loss of the deciding coordinator. Packages placed for the
- * same reason share one entry, because a lost node may have run hundreds. Older daemons ignore the reasons.
+ * same reason share one entry, because a lost node may have run hundreds.
  */
 
 import type { Cluster } from '../../../config/cluster.js';
@@ -18,7 +18,7 @@ const roomFor = memoizeByObject((cluster: Cluster) => clusterStateBytesMax(clust
 
 /**
  * Returns the reasons for a package's placement, newest first. The last one explains why it moved to its node. The list
- * is empty if an older daemon placed the package or there was no room.
+ * is empty if there was no room, or if the stored cluster state has no reasons.
  */
 export function placementReasons({ placements, reasons = {} }: ClusterState, name: string): PlacementReason[] {
   return (placements[name]?.why ?? []).flatMap((key) => reasons[key] ?? []);

@@ -23,6 +23,6 @@ export function findPackageAlarmOnNode(
   node: string | null | undefined,
 ): Alarm | undefined {
   const alarm = findPackageAlarm(state, what, name);
-  const staysOn = alarm?.details?.['staysOn'];
+  const staysOn = alarm?.details['staysOn'];
   return staysOn === undefined || staysOn === node ? alarm : undefined;
 }

@@ -21,6 +21,7 @@ import { convertFlatQuality, renameFieldsOf090 } from './up-to-0.9.0.js';
 import { convertFlatMembership } from './up-to-0.10.0-membership.js';
 import { renameFieldsOf0100 } from './up-to-0.10.0.js';
 import { dropFieldsOf0110, renameStagesOf0110 } from './up-to-0.11.0.js';
+import { convertCapabilities } from './up-to-0.12.0.js';
 
 export { migrateRecordedInput } from './up-to-0.4.0.js';
 
@@ -55,6 +56,7 @@ export function migrateRecordedState(state: NodeState, options: NodeOptions): No
   }
   for (const session of Object.values(state.health.sessions)) fillMissing(session, newSession());
   for (const peer of Object.values(state.membership.peers)) fillMissing(peer, initialMembershipPeer());
+  convertCapabilities(state);
   if (state.membership.election.role === 'coordinator') {
     fillMissing(state.membership.election, { prepared: [], released: [], withheld: [] });
   }

@@ -163,7 +163,7 @@ describe('a NIC that fails one kind of traffic', () => {
     const { inject, wait, blamed, moves, lab } = await start(PAIR);
     await inject(['limit-pings router 25', 'small-frames beta.eth0']);
     await wait(28);
-    expect((await lab.status('alpha'))!.nets[0]!.quality!.faults).not.toEqual([]);
+    expect((await lab.status('alpha'))!.nets[0]!.quality.faults).not.toEqual([]);
     expect(blamed()).not.toContain('alpha.eth0');
     expect(moves()).toEqual([]);
   });

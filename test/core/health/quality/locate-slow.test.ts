@@ -28,7 +28,7 @@ function start(layout: Layout, options: Partial<FabricOptions> = {}) {
     fabric,
     alpha,
     eth0: fabric.card('alpha/eth0'),
-    quality: ({ env, state } = alpha) => health.status(env, state, fabric.now).nets[0]!.quality!,
+    quality: ({ env, state } = alpha) => health.status(env, state, fabric.now).nets[0]!.quality,
     alarms: () =>
       hosts.flatMap((host) => host.events('alarm-raised')).filter(({ cause }) => /degraded|slow/.test(cause)),
     blamed: () => [

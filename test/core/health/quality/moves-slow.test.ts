@@ -242,7 +242,7 @@ describe('without a standby interface', { tags: 'release' }, () => {
 
   test('on a routed network, the heartbeats measure the loss', async () => {
     const { inject, nextMove, status } = await start(loadScenario('routed-bgp-off'));
-    expect((await status()).nets[0]!.quality!.paths).toHaveLength(2);
+    expect((await status()).nets[0]!.quality.paths).toHaveLength(2);
     await inject('loss 10% alpha.eth0 out');
     expect(await nextMove(40)).toBe('lossy-link beta');
   });

@@ -62,7 +62,7 @@ export async function startRacks(racks: Racks, options: LabOptions = {}) {
     names,
     wait,
     status,
-    quality: async (node?: string) => (await status(node)).nets[0]!.quality!,
+    quality: async (node?: string) => (await status(node)).nets[0]!.quality,
     inject: (fault: string) => lab.injectFault(parseFault(fault)),
     heal: (fault: string) => lab.clearFault(parseFault(fault)),
   };

@@ -99,7 +99,7 @@ test.each(['stop h4', 'close-port h4', 'freeze-for h1 3s', 'loss 100% h4.eth0 fo
     await inject(fault);
     await wait(fault.startsWith('freeze') ? 3.05 : 0);
     for (let i = 0; i < 12; i++) {
-      const { paths } = (await status()).nets[0]!.quality!;
+      const { paths } = (await status()).nets[0]!.quality;
       expect(paths.length).toBeGreaterThan(0);
       expect(paths.filter(({ state }) => state === 'dead')).toEqual([]);
       await wait(1);

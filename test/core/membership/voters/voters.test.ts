@@ -8,7 +8,6 @@ import * as member from '../../../../src/core/membership/membership.js';
 import type { ClusterState, Voter } from '../../../../src/core/membership/replication/cluster-state.js';
 import { ARBITER_VOTER_NAME } from '../../../../src/core/membership/replication/cluster-state.js';
 import { desiredVoters } from '../../../../src/core/membership/voters/voters.js';
-import { NO_CAPABILITIES } from '../../../../src/core/wire/capabilities.js';
 import { NO_HEALTH_FLAGS } from '../../../../src/core/wire/health-flags.js';
 import { makeClusterState, STORAGE_IDS, MembershipBench, makeVersion, voter } from '../bench.js';
 import type { ClusterMode } from '../simulation.js';
@@ -54,7 +53,7 @@ function wanted({
       health: 'left',
       header: null,
       healthFlags: NO_HEALTH_FLAGS,
-      capabilities: NO_CAPABILITIES,
+      capabilities: null,
       incarnation: '',
       heardAt: now,
       otherFileAt: -1e15,

@@ -1,9 +1,9 @@
 /** Tests how the subjects of alarms are derived for versions that report only a sentence. */
 
 import { expect, test } from 'vitest';
-import { upgradeEvent } from '../../src/client/stored-events.js';
-import type { Alarm, JournalEntry } from '../../src/core/status.js';
-import { upgradeAlarm } from '../../src/simulation/replay/migrations/up-to-0.4.0-alarms.js';
+import { upgradeEvent } from '../../../src/client/stored-events.js';
+import type { Alarm, JournalEntry } from '../../../src/core/status.js';
+import { upgradeAlarm } from '../../../src/simulation/replay/migrations/up-to-0.4.0-alarms.js';
 
 const NAMES = {
   packages: [
@@ -50,7 +50,7 @@ test('a lost default route has its address family', () => {
 });
 
 test('the text of an alarm that names its subject is not read', () => {
-  const alarm = { since: 0, what: 'dual', about: {}, text: 'web on beta. Check it' };
+  const alarm = { since: 0, what: 'dual', about: {}, details: {}, text: 'web on beta. Check it' };
   expect(upgradeAlarm(alarm, NAMES)).toEqual(alarm);
 });
 
