@@ -53,8 +53,7 @@ export class UnknownCheckResultTimeout {
       this.#since.delete(key);
       return answer;
     }
-    const since = this.#since.get(key) ?? now;
-    this.#since.set(key, since);
+    const since = this.#since.getOrInsert(key, now);
     return now - since < UNKNOWN_CHECK_RESULT_GRACE_MS ? answer : { ...answer, result: 'fails' };
   }
 }

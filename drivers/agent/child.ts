@@ -46,13 +46,13 @@ class Child implements RunningCommand {
   static readonly #discarding = new Set<number>();
   static #isListening = false;
 
-  readonly ended: Promise<AgentOutcome>;
+  readonly #outcome = Promise.withResolvers<AgentOutcome>();
+  readonly ended = this.#outcome.promise;
   readonly #pid: number;
   readonly #output: number;
   readonly #onOutput: (bytes: Buffer) => void;
   /** The watch on the output pipe. It is null once the pipe is closed. */
   #watch: DescriptorWatch | null;
-  #end: (outcome: AgentOutcome) => void = () => undefined;
 
   constructor(command: string[], environment: string[], stdin: string, onOutput: (bytes: Buffer) => void) {
     if (!Child.#isListening) process.on('SIGCHLD', () => Child.#reapAll());
@@ -61,7 +61,6 @@ class Child implements RunningCommand {
     Child.#running.add(this);
     this.#onOutput = onOutput;
     this.#watch = watchSerialLine(this.#output, () => this.#read());
-    this.ended = new Promise((resolve) => (this.#end = resolve));
   }
 
   /** Kills the process group, but only if its leader has not been reaped. After that, the group ID could be reused. */
@@ -86,7 +85,7 @@ class Child implements RunningCommand {
     this.#read();
     this.#read();
     this.#close({ hasWriter: true });
-    this.#end(code < 0 ? { how: 'killed', signal: signalName(-code) } : { how: 'exited', code });
+    this.#outcome.resolve(code < 0 ? { how: 'killed', signal: signalName(-code) } : { how: 'exited', code });
   }
 
   #read(): void {

@@ -73,8 +73,7 @@ export class SwitchPortObserver {
   recordFrame(name: string, { port, mac, at }: MacOnPortReport): void {
     const cable = this.#cables.find((one) => one.port.switch === name && one.port.name === port);
     if (cable === undefined) return;
-    const known = this.#observations.get(mac) ?? [];
-    this.#observations.set(mac, known);
+    const known = this.#observations.getOrInsert(mac, []);
     known.push({ node: cable.owner, nic: cable.nic, at });
     // The prober reads the ports in turn, so reports may arrive out of order and must be sorted.
     for (let i = known.length - 1; i > 0 && known[i - 1]!.at > at; i--) {

@@ -75,8 +75,7 @@ export class LabHttpServices {
 
   #record(client: string, { address, port, at, isAnswered }: PortAttemptLine): void {
     const key = `${client} ${address} ${port}`;
-    const report = this.#attempts.get(key) ?? { client, address, port, failedAt: [], lastAnsweredAt: -Infinity };
-    this.#attempts.set(key, report);
+    const report = this.#attempts.getOrInsert(key, { client, address, port, failedAt: [], lastAnsweredAt: -Infinity });
     if (isAnswered) report.lastAnsweredAt = Math.max(report.lastAnsweredAt, at);
     else report.failedAt.push(at);
   }

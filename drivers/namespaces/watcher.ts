@@ -50,8 +50,7 @@ export class AddressOwnerObserver {
   }
 
   handleReport(watcher: string, report: AddressOwnerProbeReport): void {
-    const rounds = this.#rounds.get(watcher) ?? { newest: 0, asked: new Map<number, number>() };
-    this.#rounds.set(watcher, rounds);
+    const rounds = this.#rounds.getOrInsertComputed(watcher, () => ({ newest: 0, asked: new Map<number, number>() }));
     if ('asked' in report) {
       rounds.newest = report.round;
       rounds.asked.set(report.round, report.asked);
@@ -60,7 +59,7 @@ export class AddressOwnerObserver {
     }
     const node = this.#nodeOf(report.mac, report.at);
     if (node === null) return;
-    this.#owners.set(report.who, (this.#owners.get(report.who) ?? new Set()).add(node));
+    this.#owners.getOrInsert(report.who, new Set()).add(node);
     this.#recordOwnership(report.who, node, report.at);
     const answer = { node, watcher, round: report.round, at: report.at };
     const before = this.#answers.get(report.who) ?? [];

@@ -103,7 +103,7 @@ export function floatingAddressesBySwitch(scenario: Scenario): Map<string, strin
       const { primary, standby } = nodes[node]?.[net] ?? {};
       for (const nic of [primary ?? [], standby ?? []].flat()) {
         const at = nics[nic];
-        if (at !== undefined && !found.get(at)?.includes(address)) found.set(at, [...(found.get(at) ?? []), address]);
+        if (at !== undefined && !found.get(at)?.includes(address)) found.getOrInsert(at, []).push(address);
       }
     }
   }

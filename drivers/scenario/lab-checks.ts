@@ -28,8 +28,7 @@ export function standInForCheck(
   const { target, everyMs, fall, rise } = buildHealthCheckFromConfig(parsed.data);
   const local = localCheckPort(target);
   if (local !== undefined) return { tcp: local };
-  const tcp = ports.get(id) ?? FIRST_STAND_IN_PORT + ports.size;
-  ports.set(id, tcp);
+  const tcp = ports.getOrInsertComputed(id, () => FIRST_STAND_IN_PORT + ports.size);
   // With its default timing, a check of a local port notices a crash at once. Of the others, only `process` does.
   return processNameOfCheck(target) !== null ? { tcp } : { tcp, every: `${everyMs}ms`, fall, rise };
 }

@@ -55,8 +55,8 @@ export class MoveAwareCalls {
   }
 
   async before(leaving: Leaving): Promise<void> {
-    const hold = { over: Promise.resolve(), release: (): void => {} };
-    hold.over = new Promise((resolve) => (hold.release = resolve));
+    const { promise: over, resolve: release } = Promise.withResolvers<void>();
+    const hold = { over, release };
     this.#hold = hold;
     if (leaving.order !== null) await Promise.allSettled([...this.#inFlight.values()].map(({ ended }) => ended));
     if (this.#hold === hold) await this.#options.before?.(leaving);

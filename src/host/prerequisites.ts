@@ -103,13 +103,9 @@ export async function prerequisiteDigest({ kind, name, user }: Prerequisite): Pr
 const hashOf = (content: string | Buffer): string => createHash('sha256').update(content).digest('hex').slice(0, 12);
 
 async function scriptDigest(path: string): Promise<string> {
-  const file = await open(path, READ_WITHOUT_WAITING);
-  try {
-    const { buffer } = await file.read(Buffer.alloc(2), 0, 2, 0);
-    return buffer.toString() === '#!' ? hashOf(await readRegularFile(path)) : PRESENT;
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, READ_WITHOUT_WAITING);
+  const { buffer } = await file.read(Buffer.alloc(2), 0, 2, 0);
+  return buffer.toString() === '#!' ? hashOf(await readRegularFile(path)) : PRESENT;
 }
 
 async function outputOf(...command: string[]): Promise<string | null> {

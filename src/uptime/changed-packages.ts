@@ -40,7 +40,7 @@ export class ChangedPackageTracker {
 
   /** Counts the package as changed at each heartbeat from that node, until `take` next returns `all`. */
   dependOn(name: string, node: string | null | undefined): void {
-    if (node != null) this.#dependents.set(node, (this.#dependents.get(node) ?? new Set<string>()).add(name));
+    if (node != null) this.#dependents.getOrInsert(node, new Set()).add(name);
   }
 
   /** Returns the names of the packages that may have changed since the last call. */

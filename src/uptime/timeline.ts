@@ -46,8 +46,7 @@ export function splitIntoDaemonRuns(lines: readonly UptimeLogEntry[], now: Ms): 
 export function daemonRunsOfPeers(own: readonly DaemonRun[]): Map<string, DaemonRun[]> {
   const peers = new Map<string, (DaemonRun & { incarnation: string; count: number })[]>();
   for (const { peer, incarnation, first, entries, isComplete, at, time } of own.flatMap((run) => run.received)) {
-    const runs = peers.get(peer) ?? [];
-    peers.set(peer, runs);
+    const runs = peers.getOrInsert(peer, []);
     let run = runs.at(-1);
     if (run?.incarnation !== incarnation || first > run.count) {
       const from = run?.to ?? 0;

@@ -154,6 +154,5 @@ export class TrafficReader {
 }
 
 function trafficOf(traffic: Map<PortKey, PortTraffic>, key: PortKey): PortTraffic {
-  if (!traffic.has(key)) traffic.set(key, { ...NO_TRAFFIC });
-  return traffic.get(key)!;
+  return traffic.getOrInsert(key, { ...NO_TRAFFIC });
 }

@@ -107,10 +107,6 @@ function emptyIfNicGone<T>(dump: () => T[]): T[] {
 
 function groupByIfindex<T>(items: readonly (readonly [number, T])[]): EntriesByIfindex<T> {
   const groups = new Map<number, T[]>();
-  for (const [ifindex, item] of items) {
-    const known = groups.get(ifindex);
-    if (known) known.push(item);
-    else groups.set(ifindex, [item]);
-  }
+  for (const [ifindex, item] of items) groups.getOrInsert(ifindex, []).push(item);
   return (ifindex) => groups.get(ifindex) ?? [];
 }

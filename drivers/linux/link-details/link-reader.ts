@@ -89,11 +89,8 @@ export class LinkReader {
     }
     // Many VLANs can share one device.
     const readings = new Map<Link, DeviceReading>();
-    const readOnce = (link: Link): DeviceReading => {
-      const reading = readings.get(link) ?? this.#readDevice(link, readAt);
-      readings.set(link, reading);
-      return reading;
-    };
+    const readOnce = (link: Link): DeviceReading =>
+      readings.getOrInsertComputed(link, () => this.#readDevice(link, readAt));
     const links = this.#unread.splice(0, NICS_PER_READING).map((nic): LinkReading => {
       const link = this.#links.get(this.#links.indexOf(nic));
       if (link === undefined) return { nic };

@@ -32,8 +32,7 @@ export class LldpNeighbors {
     const { neighbor, portId, ttlMs, sourceMac } = heard;
     // An unmanaged switch returns the frames of this host's own lldpd, which may change its source MAC on a bond.
     if (this.#isOwnMac(sourceMac) || this.#isOwnMac(neighbor.chassisId)) return;
-    if (!this.#devices.has(ifindex)) this.#devices.set(ifindex, new Map());
-    const entries = this.#devices.get(ifindex)!;
+    const entries = this.#devices.getOrInsert(ifindex, new Map());
     const key = `${neighbor.chassisId}\n${portId}`;
     if (ttlMs === 0 || heard.isEndStation) {
       if (entries.delete(key)) this.#onChange();

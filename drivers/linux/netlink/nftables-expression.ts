@@ -270,8 +270,7 @@ export function decodeExpressions(list: Buffer): NftExpression[] {
   if (decodeCache.size > DECODE_CACHE_MAX) decodeCache.clear();
   return decodeAttributes(list).map(({ value }) => {
     const bytes = value.toString('latin1');
-    if (!decodeCache.has(bytes)) decodeCache.set(bytes, decodeExpression(value));
-    return decodeCache.get(bytes)!;
+    return decodeCache.getOrInsertComputed(bytes, () => decodeExpression(value));
   });
 }
 

@@ -46,9 +46,7 @@ export class ScenarioConfigFiles {
 
   /** Parses a configuration file. Throws `ClusterFileError` if it is invalid. */
   read(text: string): Cluster {
-    const known = this.#known.get(text) ?? parseCluster(text, this.#scenario.name);
-    this.#known.set(text, known);
-    return known;
+    return this.#known.getOrInsertComputed(text, () => parseCluster(text, this.#scenario.name));
   }
 
   /** Returns the valid configurations among the files that an operator can apply. */
@@ -65,8 +63,6 @@ export class ScenarioConfigFiles {
 
   #serialize(file: object): string {
     const content = JSON.stringify(file);
-    const text = this.#texts.get(content) ?? stringify(file);
-    this.#texts.set(content, text);
-    return text;
+    return this.#texts.getOrInsertComputed(content, () => stringify(file));
   }
 }

@@ -63,7 +63,7 @@ export class SimulatedCheckedServices {
 
   /** Calls `onStop` when the service behind the package's n-th check stops. It replaces an earlier watch of that check. */
   watch(name: string, nth: number, onStop: () => void): void {
-    this.#watches.set(name, (this.#watches.get(name) ?? new Map<number, () => void>()).set(nth, onStop));
+    this.#watches.getOrInsert(name, new Map()).set(nth, onStop);
   }
 
   listensForClients(name: string, nth: number, port: number): boolean {

@@ -28,8 +28,7 @@ export function connectProvider(network: Network, { topology }: Scenario, cluste
 export function trackTranslatedAddresses(host: Host): (node: Node) => void {
   const started = new WeakMap<Node, Set<string>>();
   return (node) => {
-    const running = started.get(node) ?? new Set();
-    started.set(node, running);
+    const running = started.getOrInsert(node, new Set());
     for (const { label, package: name } of providerTargets(node.cluster)) {
       const isRunning = node.state.jobs[name]?.state === 'running';
       if (isRunning === running.has(label) || floatingAddressStrings(node.cluster).includes(label)) continue;

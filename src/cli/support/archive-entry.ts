@@ -63,11 +63,7 @@ async function readFileTail(path: string, bytesMax: number): Promise<{ piece: Bu
   // A log path may be a device or a pipe, and reading it might never end.
   if (!found.isFile()) throw new Error(`${path} is not a regular file`);
   const length = Math.min(found.size, bytesMax);
-  const file = await open(path, READ_WITHOUT_WAITING);
-  try {
-    const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, found.size - length);
-    return { piece: buffer.subarray(0, bytesRead), isWhole: length === found.size };
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, READ_WITHOUT_WAITING);
+  const { buffer, bytesRead } = await file.read(Buffer.alloc(length), 0, length, found.size - length);
+  return { piece: buffer.subarray(0, bytesRead), isWhole: length === found.size };
 }

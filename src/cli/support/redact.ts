@@ -47,7 +47,7 @@ function encodedForms(secret: string): string[] {
 }
 
 function toPattern(form: string): string {
-  const literal = form.replace(/[\\^$.*+?()[\]{}|]/g, '\\$&');
+  const literal = RegExp.escape(form);
   if (form.length >= LENGTH_ANYWHERE) return literal;
   // A numeric secret must not match a JSON number or part of one.
   if (/^\d+$/.test(form)) return `(?<![\\w.]|":)${literal}(?!\\w|\\.\\d)`;

@@ -25,7 +25,7 @@ export class ConnectionPool {
     if (socket.destroyed) return;
     const address = socket.remoteAddress ?? '';
     this.#addresses.set(socket, address);
-    this.#byAddress.set(address, (this.#byAddress.get(address) ?? new Set<Socket>()).add(socket));
+    this.#byAddress.getOrInsert(address, new Set()).add(socket);
     if (this.#addresses.size > this.#capacity) this.#evict();
   }
 

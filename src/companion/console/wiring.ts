@@ -35,7 +35,7 @@ function drawnWiring(cluster: Cluster, status: NodeStatus): InferredWiring {
   for (const [name, nics] of Object.entries(cluster.switches ?? {})) for (const nic of nics) homes.set(nic, name);
   for (const [nic, [first]] of attachmentsByNic(status)) homes.set(nic.replace('/', '.'), first!.switch);
   const switches = new Map<string, string[]>();
-  for (const [nic, name] of homes) switches.set(name, [...(switches.get(name) ?? []), nic]);
+  for (const [nic, name] of homes) switches.getOrInsert(name, []).push(nic);
   const together = status.nets.flatMap(({ quality }): ConnectivityEntry[] => {
     const sides = quality?.faults.find((fault) => fault.kind === 'trunk')?.sides ?? [];
     return sides.flatMap((side) => side.map((to) => ({ from: side[0]!, to })));

@@ -62,15 +62,11 @@ export function readRegularFileSync(path: string, maxBytes = DATA_FILE_MAX_BYTES
 }
 
 export async function readRegularFile(path: string, maxBytes = DATA_FILE_MAX_BYTES): Promise<Buffer> {
-  const file = await open(path, READ_WITHOUT_WAITING);
-  try {
-    const stats = await file.stat();
-    assertRegularFile(path, stats, maxBytes);
-    // Node reads no more than the reported size, unless that is zero, as it is for the files in /proc.
-    return stats.size === 0 ? readOpenFile(path, file.fd, maxBytes) : await file.readFile();
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, READ_WITHOUT_WAITING);
+  const stats = await file.stat();
+  assertRegularFile(path, stats, maxBytes);
+  // Node reads no more than the reported size, unless that is zero, as it is for the files in /proc.
+  return stats.size === 0 ? readOpenFile(path, file.fd, maxBytes) : await file.readFile();
 }
 
 /** Reads a file or pipe that was opened with O_NONBLOCK to its end. It blocks the thread while it waits for a pipe. */

@@ -10,8 +10,7 @@ const pairsByMapping = new WeakMap<object, Map<string, Pair>>();
 function pairOf(node: unknown, key: string | number): Pair | undefined {
   if (!isMap(node)) return undefined;
   const keyOf = (pair: Pair): string => String(isNode(pair.key) ? (pair.key as { value?: unknown }).value : pair.key);
-  const pairs = pairsByMapping.get(node) ?? new Map(node.items.map((pair) => [keyOf(pair), pair]));
-  pairsByMapping.set(node, pairs);
+  const pairs = pairsByMapping.getOrInsertComputed(node, () => new Map(node.items.map((pair) => [keyOf(pair), pair])));
   return pairs.get(String(key));
 }
 

@@ -172,8 +172,9 @@ function addresses(cluster: Cluster): ConfigFinding[] {
     const path: ConfigKeyPath = ['packages', name, 'resources', i, 'address'];
     const { address, net } = resource;
     const key = `${net} ${address.family}`;
-    const others = subnets.get(key) ?? firstPrefixPerSubnet(prefixesOn(cluster, net, address.family));
-    subnets.set(key, others);
+    const others = subnets.getOrInsertComputed(key, () =>
+      firstPrefixPerSubnet(prefixesOn(cluster, net, address.family)),
+    );
     claim(address, net, path, `a virtual IP of package ${name}`, others);
   }
   for (const { net, at, targets: listed } of pingTargetLists(cluster)) {

@@ -52,8 +52,7 @@ function elasticIpProblems({ address, ids }: ProviderAddress, known: Map<string,
     return [{ path: ['address'], text: 'an Elastic IP is a single IPv4 address, such as 203.0.113.10' }];
   }
   return Object.entries(ids).flatMap(([node, id]) => {
-    const other = known.get(id) ?? address;
-    known.set(id, other);
+    const other = known.getOrInsert(id, address);
     const text = `${id} is also the target of ${other}, but a private address can have only one Elastic IP; name a secondary private address, as in eni-0a1b2c3d/10.0.1.11`;
     return other === address ? [] : { path: ['ids', node], text };
   });

@@ -62,7 +62,7 @@ export class CryptoCallRecorder {
   seal(hmac: HmacFunction): HmacFunction {
     return (...rest) => {
       const sealed = hmac(...rest);
-      this.#seals.push(toHex(sealed));
+      this.#seals.push(sealed.toHex());
       return sealed;
     };
   }
@@ -72,7 +72,7 @@ export class CryptoCallRecorder {
       seal: (...rest) => cipher.seal(...rest),
       open: (...rest) => {
         const plain = cipher.open(...rest);
-        this.#opened.push(plain && toHex(plain));
+        this.#opened.push(plain && plain.toHex());
         return plain;
       },
     };
@@ -112,13 +112,9 @@ export function parseRecordingLine(line: string): RecordingStart | RecordedInput
 
 export function formatRecordingLine(entry: RecordingStart | RecordedInput): string {
   return (
-    JSON.stringify(entry, (_, value: unknown) => (value instanceof Uint8Array ? { $bytes: toHex(value) } : value)) +
+    JSON.stringify(entry, (_, value: unknown) => (value instanceof Uint8Array ? { $bytes: value.toHex() } : value)) +
     '\n'
   );
-}
-
-export function toHex(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('hex');
 }
 
 function isBytes(value: unknown): value is { $bytes: string } {

@@ -87,14 +87,9 @@ export const virtualIps = memoizeByObject(({ packages }: Cluster) => {
 /** Returns whether baton has chosen the probe, and not the operator. */
 export const isDerived = (probe: Probe): boolean => probe.kind === 'ping' || probe.control !== undefined;
 
-const probesByAddress = memoizeByObject(({ probes }: ProbedPackage) => {
-  const byAddress = new Map<string | undefined, Probe[]>();
-  for (const probe of probes) {
-    const address = probe.kind === 'ping' ? probe.address : probe.listener?.address;
-    byAddress.set(address, [...(byAddress.get(address) ?? []), probe]);
-  }
-  return byAddress;
-});
+const probesByAddress = memoizeByObject(({ probes }: ProbedPackage) =>
+  Map.groupBy(probes, (probe) => (probe.kind === 'ping' ? probe.address : probe.listener?.address)),
+);
 
 export function pingsOf(probed: ProbedPackage, address: string): Probe[] {
   return (probesByAddress(probed).get(address) ?? []).filter(({ kind }) => kind === 'ping');

@@ -31,8 +31,7 @@ export function isSameSwitch(a: SwitchPort, b: SwitchPort): boolean {
  * share a system name get a chassis ID in parentheses. No name is a built-in property of objects, so it can be a key.
  */
 export function nameSwitches(ports: readonly SwitchPort[]): (port: SwitchPort) => string {
-  const byChassis = new Map<string, SwitchPort[]>();
-  for (const port of ports) byChassis.set(port.chassisId, [...(byChassis.get(port.chassisId) ?? []), port]);
+  const byChassis = Map.groupBy(ports, ({ chassisId }) => chassisId);
   const switches: SwitchPort[][] = [];
   // The order makes the result the same on every node.
   for (const [, chassis] of [...byChassis].sort(([a], [b]) => (a < b ? -1 : 1))) {

@@ -172,14 +172,10 @@ function readOptions(message: Uint8Array): Options | null {
     const type = message[at];
     if (type === OPTION_SOURCE_LINK_LAYER && end === at + 8) options.sourceLinkLayer = readMac(message, at + 2);
     if (type === OPTION_TARGET_LINK_LAYER && end === at + 8) options.targetLinkLayer = readMac(message, at + 2);
-    if (type === OPTION_NONCE) options.nonce = formatHex(message.subarray(at + 2, end));
+    if (type === OPTION_NONCE) options.nonce = message.subarray(at + 2, end).toHex();
     at = end;
   }
   return options;
-}
-
-function formatHex(bytes: Uint8Array): string {
-  return Array.from(bytes, (octet) => octet.toString(16).padStart(2, '0')).join('');
 }
 
 /** Encodes an NDP message with its IPv6 header. The length of a nonce must be 6 bytes plus a multiple of 8. */

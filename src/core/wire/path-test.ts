@@ -67,8 +67,7 @@ export function decodePathTestFrame(bytes: Uint8Array): PathTestFrame | null {
   const tokenAt = ETHERNET_HEADER_LENGTH + headerBytes + ICMP_HEADER_BYTES;
   const arrival = bytes[tokenAt + TOKEN_BYTES];
   if (!isArrival(arrival)) return null;
-  const digits = Array.from(bytes.subarray(tokenAt, tokenAt + TOKEN_BYTES), (it) => it.toString(16).padStart(2, '0'));
-  return { token: digits.join(''), arrival };
+  return { token: bytes.subarray(tokenAt, tokenAt + TOKEN_BYTES).toHex(), arrival };
 }
 
 /** What a move needs of the network between its two nodes. A drain needs both directions. */

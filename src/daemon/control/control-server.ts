@@ -141,8 +141,7 @@ export class ControlServer {
         'permission-denied',
       );
     }
-    const quota = this.#quotas.get(`${role} ${uid}`) ?? new UserQuota(role);
-    this.#quotas.set(`${role} ${uid}`, quota);
+    const quota = this.#quotas.getOrInsertComputed(`${role} ${uid}`, () => new UserQuota(role));
     const limit = Math.min(quota.limits.connections, this.#affordableConnections);
     const ofRole = [...this.#quotas.values()].reduce((sum, one) => sum + (one.role === role ? one.connections : 0), 0);
     if (quota.connections >= limit || ofRole >= 2 * limit) {

@@ -11,8 +11,7 @@ export class Period {
 
   add(points: readonly PathPoint[]): void {
     for (const { from, to, point } of points) {
-      const receivers = this.#paths.get(from) ?? new Map<string, LinkHistoryPoint[]>();
-      this.#paths.set(from, receivers);
+      const receivers = this.#paths.getOrInsert(from, new Map());
       const unmerged = receivers.get(to) ?? [];
       unmerged.push(point);
       receivers.set(to, unmerged.length === UNMERGED_MAX ? [mergePoints(unmerged, point.at)] : unmerged);

@@ -81,8 +81,7 @@ async function* linesAtResolution(
 function addPoints(paths: Map<string, LinkHistory['paths'][number]>, added: readonly PathPoint[]): void {
   for (const { from, to, point } of added) {
     const key = pathKey({ from, to });
-    if (!paths.has(key)) paths.set(key, { from, to, points: [] });
-    const { points } = paths.get(key)!;
+    const { points } = paths.getOrInsert(key, { from, to, points: [] });
     // Records are out of order if the clock was set back.
     const before = points.findLastIndex(({ at }) => at <= point.at);
     const same = points[before]?.at === point.at ? points[before] : undefined;

@@ -8,7 +8,7 @@ import { chmodSync, constants, lstatSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { finished, Writable } from 'node:stream';
-import { createStream, type Options, type OptionsWithoutRotate, type RotatingFileStream } from 'rotating-file-stream';
+import { createStream, type Options, type RotatingFileStream } from 'rotating-file-stream';
 import { READ_WITHOUT_WAITING } from '../../config/reading/bounded-file.js';
 import type { Ms } from '../../core/base/time.js';
 
@@ -102,8 +102,10 @@ export class ResilientLogFile extends Writable {
 
   #open(): RotatingFileStream {
     removeWorldAccess(join(this.#options.path, this.#name));
-    // The library declares one signature for each way of naming rotated files, and chooses by `rotate` at run time.
-    const file = createStream(this.#name, { ...this.#options, mode: 0o640 } as OptionsWithoutRotate);
+    const { rotate, ...common } = { ...this.#options, mode: 0o640 };
+    // With `rotate`, the library numbers the rotated files. Otherwise, it puts the time into their names.
+    const file =
+      rotate === undefined ? createStream(this.#name, common) : createStream(this.#name, { ...common, rotate });
     this.#error = null;
     file.on('error', (error: Error) => {
       this.#error = error;
@@ -119,15 +121,11 @@ export class ResilientLogFile extends Writable {
  */
 async function endsWithinLine(path: string): Promise<boolean> {
   try {
-    const file = await open(path, READ_WITHOUT_WAITING);
-    try {
-      const { size } = await file.stat();
-      const last = Buffer.alloc(1);
-      const { bytesRead } = await file.read(last, 0, 1, Math.max(0, size - 1));
-      return bytesRead === 1 && last[0] !== NEWLINE;
-    } finally {
-      await file.close();
-    }
+    await using file = await open(path, READ_WITHOUT_WAITING);
+    const { size } = await file.stat();
+    const last = Buffer.alloc(1);
+    const { bytesRead } = await file.read(last, 0, 1, Math.max(0, size - 1));
+    return bytesRead === 1 && last[0] !== NEWLINE;
   } catch {
     return false;
   }

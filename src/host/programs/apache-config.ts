@@ -36,7 +36,7 @@ function includedFiles(path: string): string[] {
   const isDirectory = existsSync(path) && statSync(path).isDirectory();
   const [folder, pattern] = isDirectory ? [path, '*'] : [dirname(path), basename(path)];
   if (!pattern.includes('*')) return [path];
-  const parts = pattern.split('*').map((part) => part.replace(/\W/g, '\\$&'));
+  const parts = pattern.split('*').map((part) => RegExp.escape(part));
   const matcher = new RegExp(`^${parts.join('.*')}$`);
   return listDirectoryOrEmpty(folder)
     .filter((name) => matcher.test(name))

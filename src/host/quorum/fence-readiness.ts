@@ -51,11 +51,8 @@ export interface FenceAgentCheckResult {
 /** Checks every configured fence agent, and waits until all have printed their metadata. */
 export async function checkFenceAgents(cluster: Cluster): Promise<FenceAgentCheckResult> {
   const known = new Map<string, Promise<AgentMetadata | string>>();
-  const read = (path: string): Promise<AgentMetadata | string> => {
-    const reading = known.get(path) ?? readMetadata(path);
-    known.set(path, reading);
-    return reading;
-  };
+  const read = (path: string): Promise<AgentMetadata | string> =>
+    known.getOrInsertComputed(path, () => readMetadata(path));
   const all = await Promise.all(
     cluster.fenceAgents.map(async (agent) => {
       const refusal = expectedRefusalOf(fenceAgentPath(agent));

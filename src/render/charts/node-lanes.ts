@@ -147,9 +147,7 @@ class NodeLanes {
   }
 
   #track(label: string): LaneSegmentBuilder {
-    const track = this.#tracks.get(label) ?? new LaneSegmentBuilder();
-    this.#tracks.set(label, track);
-    return track;
+    return this.#tracks.getOrInsertComputed(label, () => new LaneSegmentBuilder());
   }
 
   #showNics(at: Ms): void {
@@ -208,8 +206,11 @@ class NodeLanes {
 
   #peer(entry: NodeLogEntry): void {
     const name = entry.peer ?? '';
-    const peer = this.#peers.get(name) ?? { health: 'unheard', down: new Set<string>(), rerouted: false };
-    this.#peers.set(name, peer);
+    const peer = this.#peers.getOrInsertComputed(name, () => ({
+      health: 'unheard',
+      down: new Set<string>(),
+      rerouted: false,
+    }));
     if (entry.event === 'peer-health') {
       peer.health = entry.to ?? peer.health;
     } else if (entry.event === 'rerouted') {

@@ -62,8 +62,7 @@ export function packageFindings(
     ) {
       examined.set(verdict, key);
     }
-    if (!groups.has(key)) groups.set(key, { cause, members: [], dependsOn });
-    groups.get(key)!.members.push(service);
+    groups.getOrInsert(key, { cause, members: [], dependsOn }).members.push(service);
   }
   const running = new Set(status.packages.flatMap(({ name, state }) => (state === 'running' ? name : [])));
   const ordered = [...groups.values()].sort(
@@ -125,7 +124,7 @@ export function unverifiedNotes({ packages }: NodeStatus): string[] {
   const byReason = new Map<string, string[]>();
   for (const { name, state, reachability } of packages) {
     if (state === 'running' && reachability?.state === 'unverified') {
-      byReason.set(reachability.text, [...(byReason.get(reachability.text) ?? []), name]);
+      byReason.getOrInsert(reachability.text, []).push(name);
     }
   }
   return [...byReason].map(

@@ -40,12 +40,7 @@ export const RESOLUTION_MS = { simulator: 0, kernel: 45 };
 const GAP_MIN_MS: Ms = 5;
 
 function groupByAddress<T extends { address: string }>(items: readonly T[]): Map<string, T[]> {
-  const groups = new Map<string, T[]>();
-  for (const item of items) {
-    if (!groups.has(item.address)) groups.set(item.address, []);
-    groups.get(item.address)!.push(item);
-  }
-  return groups;
+  return Map.groupBy(items, ({ address }) => address);
 }
 
 /** What a lab has observed up to now. An interruption that is still in progress ends at Infinity. */

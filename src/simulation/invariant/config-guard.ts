@@ -74,8 +74,7 @@ export class MatchingConfigInvariant implements Invariant {
 
   #count(node: string, roleState: ElectionRole): void {
     if (roleState.role === 'follower') return;
-    const known = this.#counted.get(roleState) ?? new Map<string, Ms>();
-    this.#counted.set(roleState, known);
+    const known = this.#counted.getOrInsert(roleState, new Map());
     const counted =
       roleState.role === 'coordinator'
         ? roleState.acked

@@ -147,8 +147,7 @@ export class UnownedStateUntouchedInvariant implements Invariant {
   ): void {
     const isPrimary = this.#scopes.get(node)?.self.nets.some(({ primary }) => primary === nic);
     if (isPrimary !== true) return;
-    const away = this.#away.get(node) ?? new Set();
-    this.#away.set(node, away);
+    const away = this.#away.getOrInsert(node, new Set());
     if (what === 'delete-address') away.add(address.local);
     else away.delete(address.local);
   }

@@ -142,8 +142,7 @@ export class ProgramOrderInvariant implements Invariant {
     // Count starts over only half of the restart window. baton counts failures, and because stops take time, the starts
     // may be closer together than those failures.
     const withinMs = Math.min(...programs.map(({ restartWindowMs }) => restartWindowMs)) / 2;
-    const known = this.#restarts.get(`${node} ${pkg.name}`) ?? {};
-    this.#restarts.set(`${node} ${pkg.name}`, known);
+    const known = this.#restarts.getOrInsert(`${node} ${pkg.name}`, {});
     const now = this.#facts.now();
     const times = [...(known[run.program] ?? []).filter((at) => now - at < withinMs), now];
     known[run.program] = times;

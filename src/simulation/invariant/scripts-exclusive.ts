@@ -93,8 +93,7 @@ export class OneScriptAtATimeInvariant implements Invariant {
   #run(node: string, action: Extract<Action, { kind: 'run-agent' }>): void {
     const target = fenceTarget(action);
     if (target === null) return;
-    const running = this.#agents.get(node) ?? new Map<string, string>();
-    this.#agents.set(node, running);
+    const running = this.#agents.getOrInsert(node, new Map());
     for (const [other, busy] of running) {
       if (busy === target) {
         this.#facts.violated(

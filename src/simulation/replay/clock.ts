@@ -54,11 +54,7 @@ export async function alignRecordingClocks(
   if (tapes.every(({ start }) => start.commonAt !== undefined)) {
     return { kind: 'told', uncertaintyMs: 0, of: (_, entry) => entry.commonAt ?? entry.at };
   }
-  const boots = new Map<string, RecordingFile[]>();
-  for (const tape of tapes) {
-    const boot = tape.start.boot ?? `${tape.start.node} ${tape.start.incarnation}`;
-    boots.set(boot, [...(boots.get(boot) ?? []), tape]);
-  }
+  const boots = Map.groupBy(tapes, ({ start }) => start.boot ?? `${start.node} ${start.incarnation}`);
   if (boots.size === 1) return { kind: 'shared', uncertaintyMs: 0, of: (_, { at }) => at };
   return estimated([...boots.values()], onProgress);
 }

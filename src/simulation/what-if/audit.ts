@@ -81,8 +81,7 @@ export function createCaseSimulator({ jobs, onTried, signal }: Omit<AuditOptions
   let [done, all] = [0, 0];
   return async (situation, wanted) => {
     const inputs = inputsOf(situation);
-    const known = results.get(inputs) ?? new Map<string, AuditCaseResult>();
-    results.set(inputs, known);
+    const known = results.getOrInsert(inputs, new Map());
     const cases = wanted.filter((it) => !known.has(keyOf(it)));
     all += cases.length;
     onTried?.(done, all);

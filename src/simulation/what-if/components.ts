@@ -122,11 +122,7 @@ export function physicalNicName(nic: string): string {
 
 /** Returns the physical NICs that several of these interfaces share. `nics` has names such as `alpha.eth0.20`. */
 function sharedCardComponents(node: string, nics: readonly string[]): FailableComponent[] {
-  const cards = new Map<string, string[]>();
-  for (const nic of nics) {
-    const card = `${node}.${physicalNicName(nic.slice(node.length + 1))}`;
-    cards.set(card, [...(cards.get(card) ?? []), nic]);
-  }
+  const cards = Map.groupBy(nics, (nic) => `${node}.${physicalNicName(nic.slice(node.length + 1))}`);
   return [...cards]
     .filter(([, shared]) => shared.length > 1)
     .map(([name, shared]) => ({

@@ -43,7 +43,7 @@ function servicesLost(situation: WhatIfSituation, singles: readonly AuditCaseRes
   for (const caseResult of singles) {
     if (!revealsSinglePointOfFailure(caseResult)) continue;
     const [{ kind, name }] = caseResult.parts as [AuditCaseResult['parts'][number]];
-    byPart.set(`${kind} ${name}`, [...(byPart.get(`${kind} ${name}`) ?? []), caseResult]);
+    byPart.getOrInsert(`${kind} ${name}`, []).push(caseResult);
   }
   return [...byPart.values()].map((caseResults) => {
     const [part] = caseResults[0]!.parts as [AuditCaseResult['parts'][number]];

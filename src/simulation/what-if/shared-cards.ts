@@ -22,9 +22,8 @@ export function inferWiringOfCards(
   connectivity: readonly ConnectivityEntry[] = [],
   bondPorts: readonly KnownPort[] = [],
 ): InferredWiring {
-  const separate = inferWiring(cluster, connectivity);
   const cards = sharedCards(cluster, bondPorts);
-  if (cards.length === 0) return separate;
+  if (cards.length === 0) return inferWiring(cluster, connectivity);
   const listed = withSiblings(cluster.switches ?? {}, cards);
   const shared = sharedSwitches(inferWiring({ ...cluster, switches: listed }, connectivity), listed, cards);
   const wiring = inferWiring({ ...cluster, switches: { ...listed, ...shared } }, connectivity);
@@ -32,14 +31,7 @@ export function inferWiringOfCards(
     ([name, nics]) =>
       `${nics.join(', ')} are assumed to be connected to one switch (${name}), because their networks share network cards, and the configuration file has no "switches" entry for them`,
   );
-  const bridges = wiring.segments.flatMap((segment) => segment.bridges);
-  const vlanSwitches = Object.entries(separate.switches)
-    .filter(([name]) => !(name in wiring.switches))
-    .map(([name, { nics }]): [string, string[]] => [
-      name,
-      bridges.flatMap((it) => (it.nics.some((nic) => nics.includes(nic)) ? it.bridge : [])),
-    ]);
-  return { ...wiring, assumed: [...assumed, ...wiring.assumed], vlanSwitches: Object.fromEntries(vlanSwitches) };
+  return { ...wiring, assumed: [...assumed, ...wiring.assumed] };
 }
 
 /** Returns the interfaces of each card or bond that has several. */
@@ -51,7 +43,7 @@ function sharedCards(cluster: Cluster, bondPorts: readonly KnownPort[]): string[
   )) {
     const port = bondPorts.find(({ node, owner }) => `${node}.${owner}` === nic);
     const card = port ? `${port.node}.${port.bond}` : cardOf(nic);
-    cards.set(card, [...(cards.get(card) ?? []), nic]);
+    cards.getOrInsert(card, []).push(nic);
   }
   return [...cards.values()].filter((nics) => nics.length > 1);
 }

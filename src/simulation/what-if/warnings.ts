@@ -88,7 +88,7 @@ function unmonitoredWarnings(pkg: Package): string[] {
 function cyclicPlans({ packages, nodes }: Cluster): string[] {
   const backupOf = new Map<string, string[]>();
   for (const { nodes: order } of packages) {
-    if (order.length > 1) backupOf.set(order[0]!, [...(backupOf.get(order[0]!) ?? []), order[1]!]);
+    if (order.length > 1) backupOf.getOrInsert(order[0]!, []).push(order[1]!);
   }
   const reported = new Set<string>();
   return nodes.flatMap(({ name }) => {

@@ -39,8 +39,6 @@ export interface InferredWiring {
   switches: Record<string, { bridges: string[]; nics: string[]; nets: string[]; isRouters?: true }>;
   /** Maps each uplink, such as `left-core`, to the cables between bridges that model it. */
   trunks: Record<string, string[]>;
-  /** Maps the names that earlier versions gave to the switch of a single VLAN to the bridges of that VLAN. */
-  vlanSwitches?: Record<string, string[]>;
   /** Descriptions of the assumptions that were made where information was missing. */
   assumed: string[];
 }
@@ -123,7 +121,7 @@ function assignSwitches(
 ): Map<string, string[]> {
   const hints = Object.entries(cluster.switches ?? {});
   const places = new Map<string, string[]>();
-  const put = (name: string, nic: string): void => void places.set(name, [...(places.get(name) ?? []), nic]);
+  const put = (name: string, nic: string): void => void places.getOrInsert(name, []).push(nic);
   const silent: string[] = [];
   for (const nic of nicsOnNets(cluster, nets)) {
     const hint = hints.find(([, nics]) => nics.includes(nic));

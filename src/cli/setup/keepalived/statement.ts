@@ -20,7 +20,7 @@ export class ImportNotes {
   readonly #mustFix = new Set<string>();
 
   add(at: string, text: string): void {
-    this.#positions.set(text, (this.#positions.get(text) ?? new Set<string>()).add(at));
+    this.#positions.getOrInsert(text, new Set()).add(at);
   }
 
   /** Adds a note about something that worked with keepalived, and that fails with baton until the operator acts. */

@@ -62,8 +62,7 @@ function switchesOf(snapshot: ConsoleSnapshot, { bridges }: NetworkSegment): Dra
       const [node = '', owner = ''] = nic.split('/');
       for (const { switch: name, port, card } of cablesOfNic(snapshot, node, owner)) {
         const isKnown = attachments.has(nic) || Object.hasOwn(cluster.switches ?? {}, name);
-        if (!switches.has(name)) switches.set(name, { name, isKnown, ports: [] });
-        switches.get(name)!.ports.push({ nic, device: card, name: port });
+        switches.getOrInsert(name, { name, isKnown, ports: [] }).ports.push({ nic, device: card, name: port });
       }
     }
   }

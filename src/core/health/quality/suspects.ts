@@ -143,7 +143,7 @@ function nicsBySwitch(layout: Layout): Map<string, string[]> {
   const switches = new Map<string, string[]>();
   for (const nic of layout.nics) {
     const name = switchOf(layout, nic);
-    if (name !== undefined) switches.set(name, [...(switches.get(name) ?? []), nic]);
+    if (name !== undefined) switches.getOrInsert(name, []).push(nic);
   }
   return switches;
 }

@@ -18,7 +18,7 @@ export const primaryAndStandbyNics = memoizeByObject((own: NodeNet): readonly st
 const netsByNic = memoizeByObject(({ nets }: ClusterNode) => {
   const byNic = new Map<string, NodeNet[]>();
   for (const own of nets) {
-    for (const nic of primaryAndStandbyNics(own)) byNic.set(nic, [...(byNic.get(nic) ?? []), own]);
+    for (const nic of primaryAndStandbyNics(own)) byNic.getOrInsert(nic, []).push(own);
   }
   return byNic;
 });

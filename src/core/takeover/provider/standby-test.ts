@@ -19,14 +19,9 @@ const FIRST_TEST_AFTER_MS: Ms = 1000;
 
 const alarmKey = (account: string): AlarmKey<'provider-failing'> => `provider-test ${account}`;
 
-const targetsByAccount = memoizeByObject((cluster: Cluster): ReadonlyMap<string, ProviderTarget[]> => {
-  const accounts = new Map<string, ProviderTarget[]>();
-  for (const target of providerTargets(cluster)) {
-    const account = `${target.entry.provider ?? target.api} ${target.entry.environmentFile ?? ''}`;
-    accounts.set(account, [...(accounts.get(account) ?? []), target]);
-  }
-  return accounts;
-});
+const targetsByAccount = memoizeByObject((cluster: Cluster): ReadonlyMap<string, ProviderTarget[]> =>
+  Map.groupBy(providerTargets(cluster), ({ entry, api }) => `${entry.provider ?? api} ${entry.environmentFile ?? ''}`),
+);
 
 /** `leaseEnd` is null if no command may start. Needs no timer of its own, because it runs with every heartbeat. */
 export function advanceStandbyTests(context: ProviderContext, leaseEnd: Ms | null, input: Input): void {

@@ -5,14 +5,9 @@ import type { GateRelay } from '../../io/relay.js';
 import type { DesiredGateState, GateState } from '../floating/state.js';
 import { packageOfRelayId } from './state.js';
 
-const relaysByPackage = memoizeByObject((relays: readonly GateRelay[]) => {
-  const found = new Map<string, GateRelay[]>();
-  for (const relay of relays) {
-    const name = packageOfRelayId(relay.id);
-    found.set(name, [...(found.get(name) ?? []), relay]);
-  }
-  return found;
-});
+const relaysByPackage = memoizeByObject((relays: readonly GateRelay[]) =>
+  Map.groupBy(relays, ({ id }) => packageOfRelayId(id)),
+);
 
 export function rulesIn(written: DesiredGateState | null, name: string): readonly GateRelay[] {
   return written?.relays === undefined ? [] : (relaysByPackage(written.relays).get(name) ?? []);
