@@ -14,10 +14,11 @@ import { requireArm64Tools } from './arm64.js';
 import { writeChecksums } from './checksums.js';
 import { debianVersion, type Release } from './control.js';
 import { buildDebianPackage } from './deb.js';
+import { selectArm64Node, selectNode } from './node-choice.js';
 import type { BuildOptions } from './package.js';
 import { PackagingError } from './packaging-error.js';
 import { buildRpmPackage } from './rpm.js';
-import { describeNode, selectArm64Node, selectNode } from './target-node.js';
+import { describeNode } from './target-node.js';
 import { requireTools } from './tools.js';
 
 const FORMATS = {

@@ -167,6 +167,7 @@ describe('layers', () => {
         'event-catalog.ts',
         'base/avoidance.ts',
         'base/back-off.ts',
+        'base/supported-version.ts',
       ],
     ],
   ])('%s imports only a few self-contained files from core', (folder, allowed) => {

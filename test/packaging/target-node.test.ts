@@ -3,7 +3,8 @@ import { dirname, join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { debianControlText } from '../../packaging/control.js';
 import { withoutPrefix } from '../../packaging/embedded-node.js';
-import { selectArm64Node, selectNode, whyNotEmbeddable, type TargetNode } from '../../packaging/target-node.js';
+import { selectArm64Node, selectNode, whyNotEmbeddable } from '../../packaging/node-choice.js';
+import type { TargetNode } from '../../packaging/target-node.js';
 import { MINIMUM_VERSIONS } from '../../src/host/platform.js';
 import { directoryForTest } from '../kit/scoped-directory.js';
 

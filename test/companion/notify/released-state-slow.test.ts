@@ -27,7 +27,7 @@ describe('the notification state of a release', () => {
       Array.from({ length: count }, () => ((now += 1000), step())).flat();
     const receivers = parseReceivers('exec: [/bin/true]');
     const { name } = receivers[0]!;
-    const queued = (JSON.parse(text) as NotifyStateStore['state']).outboxes[name]!.waiting;
+    const queued = (JSON.parse(text) as Pick<NotifyStateStore, 'state'>).state.outboxes[name]!.waiting;
     expect(queued.map(({ event }) => event)).toEqual(['node-lost', 'keeper']);
 
     const store = new NotifyStateStore(stateDir);
