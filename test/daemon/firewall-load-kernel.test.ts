@@ -1,6 +1,6 @@
 /**
- * Loads a large set on an active node whose processor is shared with many other programs. In CI,
- * `test/drivers/linux/gate-kernel.test.ts` shows that the same load has no listener.
+ * Loads a large set on an active node whose processor is shared with many other programs.
+ * In CI, `test/drivers/linux/gate-kernel.test.ts` shows that the same load has no listener.
  *
  * @module-tag release
  */

@@ -35,10 +35,12 @@ function generateLock(random: Random, node: string): TimedLock {
 }
 
 /** Returns a fault of the interface that the lock has left in use. */
-function generateFault(random: Random, { node, nic }: TimedLock): TimedFault {
+function generateFault(random: Random, site: Site, { node, nic }: TimedLock): TimedFault {
   const fromMs = integer(random, FIRST_FAULT_MS, 20_000);
   const repair = chance(random, 0.4) && { repairedMs: fromMs + pick(random, [200, 2000, 6000, 12_000]) };
-  const kind = pick(random, ['cut', 'cut', 'drop both', 'drop in', 'drop out']);
+  // A deaf port beside a locked one is a documented limit of a pair that has neither a quorum nor a heartbeat link.
+  const survivesDeafPort = site.quorum !== undefined || site.nics.includes('hb0');
+  const kind = pick(random, ['cut', 'cut', 'drop both', survivesDeafPort ? 'drop in' : 'drop both', 'drop out']);
   return { text: `${kind} ${node}.${nic === 'eth0' ? 'eth1' : 'eth0'}`, node, fromMs, ...repair };
 }
 
@@ -50,7 +52,7 @@ export function generateLockHistory(seed: number): History {
   const locks = nodesOf(site)
     .filter((_, i) => isChosen(i, 0.5))
     .map((node) => generateLock(random, node));
-  const faults = locks.filter((_, i) => isChosen(i, 0.4)).map((lock) => generateFault(random, lock));
+  const faults = locks.filter((_, i) => isChosen(i, 0.4)).map((lock) => generateFault(random, site, lock));
   return { seed, site, locks, faults: faults.sort((a, b) => a.fromMs - b.fromMs) };
 }
 
