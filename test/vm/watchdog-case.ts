@@ -50,7 +50,7 @@ export const WATCHDOG_REMOVED_CASE: VmCase = {
       assertThat(state.trim() === (nowayout ? 'active' : 'inactive'), `it is ${state} with nowayout=${nowayout}`);
       await machine.runOrThrow('kill -KILL $(cat /tmp/batond.pid)');
       if (nowayout) assertThat(await fires(machine), 'batond was not what fed it');
-      else await machine.runOrThrow('rmmod softdog');
+      else await machine.runOrThrow('busybox rmmod softdog');
     }
   },
 };

@@ -14,6 +14,9 @@
     - holds: "{{ ansible_facts.pkg_mgr in ['apt', 'dnf', 'dnf5', 'yum'] }}"
       label: package manager
       message: The role supports apt, dnf and yum, but this host uses {{ ansible_facts.pkg_mgr }}.
+    - holds: '{{ ansible_play_batch | length == ansible_play_hosts | length }}'
+      label: serial
+      message: Remove serial from the play, because the role needs all nodes at once, and upgrades them one at a time itself.
     - holds: "{{ not baton_package_file or baton_package_file.endswith('.deb' if _baton_is_debian else '.rpm') }}"
       label: baton_package_file
       message: Set baton_package_file to a {{ '.deb' if _baton_is_debian else '.rpm' }} file for this host.
