@@ -1,6 +1,7 @@
 /** Tests, on simulated clusters, the alarm that an exclusive package may have run twice (rule X9). */
 
 import { describe, expect, test } from 'vitest';
+import { allowViolation } from '../../../kit/simulator.js';
 import { start, VIP } from '../simulated-cluster.js';
 
 const NODES = ['alpha', 'beta', 'gamma'];
@@ -55,6 +56,7 @@ describe('X9: the alarm ran-twice', () => {
   );
 
   test('follows a false statement that a node is off', async () => {
+    allowViolation('S30', 'the operator declares a node off that still runs the program');
     const { inject, heal, wait, run, alarmed } = await startExclusive();
     await inject('freeze beta');
     await wait(4);
