@@ -40,7 +40,7 @@ export function compileForArm64(root: string, home: string, { prefix }: TargetNo
     const args = [...(target.cflags ?? []), ...(target.ldflags ?? []), ...target.sources];
     const output = `build/Release/${target.target_name}`;
     if (target.type === 'executable') compile(output, args);
-    else compile(`${output}.node`, ['-shared', '-idirafter', join(prefix, 'include/node'), ...args]);
+    else compile(`${output}.node`, ['-shared', '-I', join(prefix, 'include/node'), ...args]);
   }
   for (const name of ['prober', 'line'] as const) {
     const folder = `drivers/namespaces/${name}`;
