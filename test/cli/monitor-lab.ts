@@ -59,5 +59,5 @@ export function monitorLayout(layout: MonitorLayout = {}): Scenario {
 
 export function daemonOf(status: NodeStatus): DaemonStatus {
   const lateness = { p99Ms: 0, maxMs: 0 };
-  return { version: '0.11.0', pid: 1, uptimeMs: 0, lateness, shadow: false, inputs: 0, status };
+  return { version: '0.12.0', pid: 1, uptimeMs: 0, lateness, shadow: false, inputs: 0, status };
 }
