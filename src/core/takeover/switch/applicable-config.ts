@@ -5,6 +5,7 @@
 
 import type { NicObservation, Route } from '../../input.js';
 import { ipFamily, samePrefix } from '../../wire/ip.js';
+import { wouldMergeWithStaticRoute } from '../nic-config/advertised-routes.js';
 import type { NicConfig } from '../nic-config/nic-config.js';
 
 /**
@@ -14,7 +15,12 @@ import type { NicConfig } from '../nic-config/nic-config.js';
 const ONLINK = 4;
 
 export function nicConfigApplicableToTarget(nicConfig: NicConfig, target: NicObservation): NicConfig {
-  return withoutUnreachableRoutes(takesIpv6(target) ? nicConfig : withoutIpv6(nicConfig), target);
+  return withoutUnreachableRoutes(takesIpv6(target) ? withoutMergingRoutes(nicConfig) : withoutIpv6(nicConfig), target);
+}
+
+function withoutMergingRoutes(nicConfig: NicConfig): NicConfig {
+  const routes = nicConfig.routes.filter((route) => !wouldMergeWithStaticRoute(route, nicConfig.routes));
+  return routes.length === nicConfig.routes.length ? nicConfig : { ...nicConfig, routes };
 }
 
 export function takesIpv6({ settings }: NicObservation): boolean {

@@ -61,6 +61,29 @@ describe('a route learned from router advertisements', () => {
     expect(bench.events('mended')).toEqual(['mended removed-by-other']);
   });
 
+  it('is not copied if the copy would merge with a static route whose metric is one lower', () => {
+    const { expiresS: _, ...permanent } = LEARNT;
+    const bench = learnt([LEARNT, { ...permanent, gateway: 'fd77::fd', metric: 1023, protocol: 4 }]);
+    bench.carrier('eth0', false);
+    bench.pass(10_000);
+    expect(defaultRoutes(bench)).toEqual(['fd77::fd eth1 for ever', 'fe80::fe eth0 1800']);
+    expect(bench.kernel.routes.filter(({ nextHops }) => nextHops !== undefined)).toEqual([]);
+    bench.carrier('eth0', true);
+    expect(defaultRoutes(bench)).toEqual(['fd77::fd eth0 for ever', 'fe80::fe eth0 1800']);
+    expect(bench.events('mended', 'not-moved')).toEqual([]);
+  });
+
+  it('is copied before a static route whose gateway is on-link only through it', () => {
+    const { gateway: _, ...onLink } = { ...LEARNT, destination: 'fd78::/64' };
+    const { expiresS: __, ...behind } = { ...LEARNT, destination: 'fd90::/64', gateway: 'fd78::fd', protocol: 4 };
+    const bench = learnt([onLink, behind]);
+    const onStandby = (): string[] => bench.kernel.routes.flatMap((x) => (x.nic === 'eth1' ? x.destination : []));
+    bench.refuses = (step) =>
+      'route' in step && step.route.gateway === 'fd78::fd' && !onStandby().includes('fd78::/64');
+    bench.carrier('eth0', false);
+    expect(onStandby()).toContain('fd90::/64');
+  });
+
   it('a route learned from a router is forgotten when the router disappears', () => {
     const bench = learnt();
     bench.kernel.routes = bench.kernel.routes.filter((x) => x.protocol !== 9);

@@ -21,6 +21,17 @@ function routes(bench: TakeoverBench): string[] {
 }
 
 describe('repairing the interface configuration', () => {
+  it('a repair does not write a recorded MAC address over the one that the active interface has learned since', () => {
+    const bench = new TakeoverBench().start();
+    bench.carrier('eth0', false);
+    const [gateway] = bench.kernel.nics['eth1']!.neighbours;
+    gateway!.mac = '02:00:00:00:01:fe';
+    changeExternally(bench, address(bench, '10.77.0.1', 'eth1'));
+    bench.pass(1000);
+    expect(bench.addresses('eth1')).toContain('10.77.0.1');
+    expect(bench.kernel.nics['eth1']!.neighbours).toMatchObject([{ mac: '02:00:00:00:01:fe' }]);
+  });
+
   it('a configured address that was removed is restored after 300 ms, along with the routes that were lost with it', () => {
     const bench = new TakeoverBench().start();
     const before = routes(bench);
