@@ -6,6 +6,7 @@ import type { HostFacts } from '../../src/cli/doctor/host-facts.js';
 import { KeyError } from '../../src/config/key.js';
 import type { DaemonStatus } from '../../src/core/reporting/daemon-status.js';
 import type { Alarm, MembershipStatus } from '../../src/core/status.js';
+import type { ManagedInterface } from '../../src/host/network/managers/managed-interface.js';
 import { emptyNodeStatus } from './bare-status.js';
 import { doctorCluster, healthyEvidence, healthyNic } from './healthy-host.js';
 
@@ -82,6 +83,12 @@ function withKeys(keys: Partial<DaemonStatus['status']['keys']>): DaemonStatus {
 
 const process = (name: string, ...args: string[]): Partial<HostFacts> => ({
   processes: [{ pid: 99, name, args: [name, ...args] }],
+});
+const managedBy = (manager: ManagedInterface['manager'], nic: string, settings = {}): Partial<HostFacts> => ({
+  ...process(manager.slice(0, 15)),
+  managed: [
+    { manager, nic, file: '10-lan.network', usesDhcp: false, ignoresCarrier: false, ...settings } as ManagedInterface,
+  ],
 });
 const rp = { nic: 'eth1', role: 'standby' as const, name: 'ipv4/conf/{nic}/rp_filter', value: '1' };
 
@@ -216,23 +223,39 @@ describe('doctor', () => {
     ['a sysctl that is absent without IPv6', { settings: [{ ...rp, value: null }] }, []],
     [
       'a NIC managed by networkd',
-      { ...process('systemd-network'), networkd: { eth0: '10-netplan-eth0.network' } },
+      managedBy('systemd-networkd', 'eth0'),
       [
-        "warning rival-manager: Run: mkdir -p /etc/systemd/network/10-netplan-eth0.network.d && printf '[Network]\\nConfigureWithoutCarrier=yes\\nIgnoreCarrierLoss=yes\\n' > /etc/systemd/network/10-netplan-eth0.network.d/baton.conf && networkctl reload",
+        "warning rival-manager: The following takes effect at the next boot. Run: mkdir -p /etc/systemd/network/10-lan.network.d && printf '[Network]\\nConfigureWithoutCarrier=yes\\nIgnoreCarrierLoss=yes\\n' > /etc/systemd/network/10-lan.network.d/baton.conf",
       ],
     ],
-    ['networkd managing only other NICs', { ...process('systemd-network'), networkd: { eth9: 'wan.network' } }, []],
+    ['networkd managing only other NICs', managedBy('systemd-networkd', 'eth9'), []],
+    ['a manager that ignores the carrier', managedBy('NetworkManager', 'eth0', { ignoresCarrier: true }), []],
+    ['a primary whose lease needs the carrier', managedBy('NetworkManager', 'eth0', { usesDhcp: true }), []],
     [
-      'a NIC managed by NetworkManager',
-      { ...process('NetworkManager'), networkManager: ['eth0'] },
+      "a NIC managed by NetworkManager, without touching the manual's baton.conf",
+      managedBy('NetworkManager', 'eth0'),
       [
-        'warning rival-manager: Give each interface its own profile with static addresses, or with "ipv4.method disabled" for a standby interface. Then run: printf \'[device-baton]\\nmatch-device=interface-name:eth0;interface-name:eth1\\nignore-carrier=yes\\n\' > /etc/NetworkManager/conf.d/baton.conf && nmcli general reload',
+        "warning rival-manager: Run: printf '[device-baton-carrier-eth0]\\nmatch-device=interface-name:eth0\\nignore-carrier=yes\\n' > /etc/NetworkManager/conf.d/baton-carrier-eth0.conf && nmcli general reload conf",
+      ],
+    ],
+    [
+      'a standby for which NetworkManager would lease an address',
+      managedBy('NetworkManager', 'eth1', { usesDhcp: true, ignoresCarrier: true }),
+      [
+        "warning rival-manager: Run: printf '[device-baton-unmanaged-eth1]\\nmatch-device=interface-name:eth1\\nmanaged=0\\n' > /etc/NetworkManager/conf.d/baton-unmanaged-eth1.conf && nmcli general reload conf && nmcli device set eth1 managed no",
+      ],
+    ],
+    [
+      'a standby managed by networkd',
+      managedBy('systemd-networkd', 'eth1'),
+      [
+        "warning rival-manager: The following takes effect at the next boot. Run: printf '[Match]\\nName=eth1\\n[Link]\\nUnmanaged=yes\\n' > /etc/systemd/network/05-baton-eth1.network",
       ],
     ],
     [
       'dhclient for one NIC',
       process('dhclient', '-4', 'eth1'),
-      ['warning rival-manager: Give eth1 a static address, and stop dhclient on that interface.'],
+      ['warning rival-manager: Stop dhclient on eth1, because a standby interface must have no address.'],
     ],
     [
       'an ifupdown allow-hotplug line',
@@ -284,7 +307,7 @@ describe('doctor', () => {
         ...process('dhclient', 'enp2s0'),
         host: [healthyNic('eth0', 2), { ...healthyNic('eth1', 3), altnames: ['enp2s0'] }],
       },
-      ['warning rival-manager: Give eth1 a static address, and stop dhclient on that interface.'],
+      ['warning rival-manager: Stop dhclient on eth1, because a standby interface must have no address.'],
     ],
     [
       'a policy rule',

@@ -4,6 +4,9 @@
  */
 
 import { resolveAltname } from '../../host/network/altnames.js';
+import type { ManagedInterface } from '../../host/network/managers/managed-interface.js';
+import { NETWORK_MANAGER_FOLDER } from '../../host/network/managers/network-manager.js';
+import { NETWORKD_FOLDER } from '../../host/network/managers/networkd.js';
 import type { Diagnosis } from './diagnosis.js';
 import { configuredNics, type HostFacts, type HostProcess } from './host-facts.js';
 
@@ -11,19 +14,11 @@ export const processesNamed = (all: readonly HostProcess[], ...names: string[]):
   all.filter(({ name }) => names.includes(name));
 
 export function diagnoseNetworkManagers(evidence: HostFacts): Diagnosis[] {
-  const { processes, networkd, interfaces, self } = evidence;
-  const perNic = configuredNics(evidence.self).flatMap(({ nic }): Diagnosis[] => {
+  const { processes, interfaces, self } = evidence;
+  const perNic = configuredNics(evidence.self).flatMap(({ nic, role }): Diagnosis[] => {
     const found: Diagnosis[] = [];
     const addWarning = (text: string, fix: string): void =>
       void found.push({ what: 'rival-manager', severity: 'warning', text, fix });
-    // The kernel truncates process names to 15 characters.
-    if (processesNamed(processes, 'systemd-network').length > 0 && networkd[nic] !== undefined) {
-      const folder = `/etc/systemd/network/${networkd[nic]}.d`;
-      addWarning(
-        `systemd-networkd manages ${nic}, and will remove its addresses when it loses carrier`,
-        `Run: mkdir -p ${folder} && printf '[Network]\\nConfigureWithoutCarrier=yes\\nIgnoreCarrierLoss=yes\\n' > ${folder}/baton.conf && networkctl reload`,
-      );
-    }
     const movesAddresses = self.nets.some(
       (net) => net.standby.length > 0 && [net.primary, ...net.standby].includes(nic),
     );
@@ -38,7 +33,9 @@ export function diagnoseNetworkManagers(evidence: HostFacts): Diagnosis[] {
       if (listed.length > 0 && !listed.includes(nic)) continue;
       addWarning(
         `${client.name} (process ${client.pid}) configures ${nic} by DHCP, but baton cannot move a DHCP address to a standby interface`,
-        `Give ${nic} a static address, and stop ${client.name} on that interface.`,
+        role === 'standby'
+          ? `Stop ${client.name} on ${nic}, because a standby interface must have no address.`
+          : `Give ${nic} a static address, and stop ${client.name} on that interface.`,
       );
     }
     for (const { line } of interfaces.filter((it) => it.nic === nic)) {
@@ -50,33 +47,64 @@ export function diagnoseNetworkManagers(evidence: HostFacts): Diagnosis[] {
       } else if (movesAddresses && /\bdhcp\b/.test(line)) {
         addWarning(
           `/etc/network/interfaces contains "${line}", but baton cannot move a DHCP address to a standby interface`,
-          `Replace that line with "iface ${nic} inet static", followed by a static address.`,
+          role === 'standby'
+            ? `Replace that line with "iface ${nic} inet manual".`
+            : `Replace that line with "iface ${nic} inet static", followed by a static address.`,
         );
       }
     }
     return found;
   });
-  return [...perNic, ...diagnoseNetworkManager(evidence)];
+  return [...perNic, ...diagnoseManagedInterfaces(evidence)];
 }
 
-/**
- * Advises keeping NetworkManager in charge but making it ignore carrier loss, because nothing would configure unmanaged
- * NICs at the next boot.
- */
-function diagnoseNetworkManager({ processes, networkManager, self }: HostFacts): Diagnosis[] {
-  const nics = configuredNics(self)
-    .map(({ nic }) => nic)
-    .filter((nic) => networkManager.includes(nic));
-  if (nics.length === 0 || processesNamed(processes, 'NetworkManager').length === 0) return [];
-  const all = configuredNics(self).map(({ nic }) => `interface-name:${nic}`);
-  return [
-    {
-      what: 'rival-manager',
-      severity: 'warning',
-      text: `NetworkManager manages ${nics.join(', ')}, and will remove the addresses of an interface that loses carrier`,
-      fix: `Give each interface its own profile with static addresses, or with "ipv4.method disabled" for a standby interface. Then run: printf '[device-baton]\\nmatch-device=${all.join(';')}\\nignore-carrier=yes\\n' > /etc/NetworkManager/conf.d/baton.conf && nmcli general reload`,
-    },
-  ];
+/** A reload of networkd would delete the routes that were added by hand. */
+const AT_NEXT_BOOT = 'The following takes effect at the next boot.';
+
+/** The kernel truncates process names to 15 characters. */
+const PROCESS_OF_MANAGER = { 'systemd-networkd': 'systemd-network', NetworkManager: 'NetworkManager' } as const;
+
+/** Each command writes a file of its own for one interface, so that it undoes no other setting. */
+function diagnoseManagedInterfaces({ processes, managed, self }: HostFacts): Diagnosis[] {
+  const roles = new Map(configuredNics(self).map(({ nic, role }) => [nic, role]));
+  const warning = (text: string, fix: string): Diagnosis => ({ what: 'rival-manager', severity: 'warning', text, fix });
+  return managed.flatMap((it) => {
+    const { manager, nic, usesDhcp, ignoresCarrier } = it;
+    if (!roles.has(nic) || processesNamed(processes, PROCESS_OF_MANAGER[manager]).length === 0) return [];
+    if (roles.get(nic) === 'standby' && (usesDhcp || !ignoresCarrier)) {
+      const harm = usesDhcp
+        ? 'may lease an address for it'
+        : 'may remove the addresses and routes that baton moves there';
+      return warning(`${manager} manages the standby interface ${nic}, and ${harm}`, adviceToLeaveAlone(it));
+    }
+    // An interface with DHCP must ask for a new lease when its carrier returns.
+    if (usesDhcp || ignoresCarrier) return [];
+    return warning(
+      `${manager} manages ${nic}, and will remove its addresses when it loses carrier`,
+      adviceToIgnoreCarrier(it),
+    );
+  });
+}
+
+function adviceForNetworkManager(nic: string, purpose: string, setting: string): string {
+  const text = `[device-baton-${purpose}-${nic}]\\nmatch-device=interface-name:${nic}\\n${setting}\\n`;
+  return `Run: printf '${text}' > ${NETWORK_MANAGER_FOLDER}/baton-${purpose}-${nic}.conf`;
+}
+
+function adviceToLeaveAlone({ manager, nic }: ManagedInterface): string {
+  if (manager === 'NetworkManager') {
+    return `${adviceForNetworkManager(nic, 'unmanaged', 'managed=0')} && nmcli general reload conf && nmcli device set ${nic} managed no`;
+  }
+  const text = `[Match]\\nName=${nic}\\n[Link]\\nUnmanaged=yes\\n`;
+  return `${AT_NEXT_BOOT} Run: printf '${text}' > ${NETWORKD_FOLDER}/05-baton-${nic}.network`;
+}
+
+function adviceToIgnoreCarrier(it: ManagedInterface): string {
+  if (it.manager === 'NetworkManager') {
+    return `${adviceForNetworkManager(it.nic, 'carrier', 'ignore-carrier=yes')} && nmcli general reload conf`;
+  }
+  const folder = `${NETWORKD_FOLDER}/${it.file}.d`;
+  return `${AT_NEXT_BOOT} Run: mkdir -p ${folder} && printf '[Network]\\nConfigureWithoutCarrier=yes\\nIgnoreCarrierLoss=yes\\n' > ${folder}/baton.conf`;
 }
 
 const NETWORK_MANAGER = 'it is a network manager';

@@ -145,4 +145,5 @@ export type StandbyFault =
   | { code: 'mtu' | 'link-type'; found: number | string; expected: number | string }
   | { code: 'not-member' | 'member'; master: string }
   | { code: 'ipv6-disabled' | 'no-link-local' | 'hidden-gateway' }
+  | { code: 'needs-carrier'; primary: string; lacks: 'policy-rules' | 'default-route'; hasDropIn: boolean }
   | { code: 'unexpected-address'; addresses: string[] };

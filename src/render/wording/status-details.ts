@@ -159,6 +159,13 @@ export function describeStandbyFault(fault: StandbyFault): string {
       return 'it has no IPv6 link-local address';
     case 'hidden-gateway':
       return 'it cannot get the advertised IPv6 routes until the sysctl net.ipv4.nexthop_compat_mode is 1';
+    case 'needs-carrier': {
+      const what = fault.lacks === 'policy-rules' ? 'the policy rules' : 'the default route';
+      const until = fault.hasDropIn
+        ? 'systemd-networkd is restarted or the host reboots'
+        : `its .network file sets ConfigureWithoutCarrier=yes`;
+      return `the host lacks ${what} of ${fault.primary} while that has no carrier, until ${until}`;
+    }
     case 'unexpected-address':
       return `it has an unexpected address (${fault.addresses.join(', ')})`;
   }

@@ -3,7 +3,7 @@
 import type { NodeNet } from '../../../config/cluster.js';
 import { isDeepEqual } from '../../base/equality.js';
 import type { NodeEnvironment } from '../../environment.js';
-import type { NicObservation } from '../../input.js';
+import type { CarrierDependence, NicObservation } from '../../input.js';
 import { hidesAdvertisedGateway } from '../../io/advertised-gateway.js';
 import { isMovableAddress } from '../../io/movable-address.js';
 import { clearAlarm, logEvent, raiseAlarm } from '../../reporting/journal.js';
@@ -19,7 +19,7 @@ export function updateStandbyNicReadiness(context: HealthContext, net: NetState)
   for (const name of net.nics) {
     const nic = state.nics[name]!;
     if (nic.role === 'primary' || nic.link === 'unseen') continue;
-    const faults = findStandbyFaults(env, nic);
+    const faults = [...findStandbyFaults(env, nic), ...carrierFaults(context, name)];
     if (isDeepEqual(faults, nic.readiness)) continue;
     const [before, why] = [nic.readiness.map(env.wording.standbyFault), faults.map(env.wording.standbyFault)];
     nic.readiness = faults;
@@ -36,6 +36,17 @@ export function updateStandbyNicReadiness(context: HealthContext, net: NetState)
     if (faults.length === 0) clearAlarm(context, `unfit ${name}`);
     else raiseAlarm(context, `unfit ${name}`, 'standby-unfit', { ...about, faults });
   }
+}
+
+export function recordCarrierDependences(context: HealthContext, dependences: CarrierDependence[]): void {
+  context.state.carrierDependences = dependences;
+  for (const net of Object.values(context.state.nets)) updateStandbyNicReadiness(context, net);
+}
+
+function carrierFaults({ env, state }: HealthContext, nic: string): StandbyFault[] {
+  return (state.carrierDependences ?? [])
+    .filter(({ primary }) => env.self.nets.some((own) => own.primary === primary && own.standby.includes(nic)))
+    .map((dependence) => ({ code: 'needs-carrier', ...dependence }));
 }
 
 /** Returns the reasons why a standby is not ready, across all networks that it serves. */
