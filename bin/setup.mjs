@@ -91,6 +91,7 @@ const TO_TEST = {
   sshd: 'openssh-server',
   sudo: 'sudo',
   ifup: 'ifupdown',
+  'dbus-daemon': 'dbus',
   'aarch64-linux-gnu-gcc': 'gcc-aarch64-linux-gnu',
   '/usr/aarch64-linux-gnu/include': 'libc6-dev-arm64-cross',
   'qemu-aarch64': 'qemu-user',

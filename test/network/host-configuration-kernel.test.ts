@@ -190,7 +190,7 @@ describe.each(MANAGERS)('network manager $name', (manager) => {
 
   const tags = name === 'ifupdown' ? [] : ['release'];
   describe.runIf(runs)('running alongside batond', { tags, timeout: 180_000 }, () => {
-    beforeAll(() => void (server = new DebianServer(files, unit, unpack)), 180_000);
+    beforeAll(() => void (server = new DebianServer({ files, unit, unpack })), 180_000);
     afterAll(() => server.remove());
 
     test('at boot, the network manager configures the primary interfaces and batond sets up the standbys', async ({
@@ -222,6 +222,9 @@ describe.each(MANAGERS)('network manager $name', (manager) => {
 
     test('a reboot restores all addresses and routes', { tags: 'release' }, reboot);
 
+    // The random histories in `histories` have the following cases for the other managers.
+    if (name !== 'netplan') return;
+
     test(
       'all addresses and routes return when the primary interfaces are taken down and immediately brought up',
       { tags: 'release' },
@@ -243,8 +246,7 @@ describe.each(MANAGERS)('network manager $name', (manager) => {
         cables('up');
         await vi.waitFor(expectOnPrimaries, PATIENCE);
         // netplan configures an unplugged interface twice, which can take enough repairs to raise `rival-manager`.
-        const alarmMs = name === 'netplan' ? REPAIR_BACK_OFF_RESET_MS : 0;
-        await allHome({ ...PATIENCE, timeout: PATIENCE.timeout + alarmMs });
+        await allHome({ ...PATIENCE, timeout: PATIENCE.timeout + REPAIR_BACK_OFF_RESET_MS });
       },
     );
   });

@@ -1,13 +1,9 @@
 /** A server with six NICs that boots this host's Debian from an overlay, with one network manager and the shipped units. */
 
-import { execFileSync, spawnSync } from 'node:child_process';
-import { mkdirSync, rmdirSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
-import { packageRoot } from '../../src/config/version.js';
-import { DebianMachine } from '../deb/machine.js';
+import { spawnSync } from 'node:child_process';
+import type { DebianMachine } from '../deb/machine.js';
 import { Namespace } from '../drivers/linux/inside.js';
-import { createTempDirectory } from '../kit/directory.js';
+import { HostOverlay, type HostSetup } from './host-overlay.js';
 
 /**
  * The host's network configuration for one primary interface. The switch of network N has the addresses 10.N.0.254 and
@@ -56,58 +52,17 @@ packages:
       - { address: 10.74.0.100/24, net: n74 }
 `;
 
-/**
- * A script that disables this host's services in the overlay and installs baton's units. The checkout is mounted at
- * /srv/shared.
- */
-const INSTALL = `set -e
-mount -t overlay overlay -o "lowerdir=/,upperdir=$1/upper,workdir=$1/work" "$1/root"; cd "$1/root"
-rm -rf etc/systemd/system etc/network/interfaces.d/* etc/systemd/network/* etc/NetworkManager/system-connections/*
-rm -f usr/local/bin/baton usr/bin/baton
-mkdir -p etc/systemd/system; : > etc/fstab; : > etc/machine-id
-printf '#!/bin/sh\\nexec %s /srv/shared/bin/baton.js "$@"\\n' "$3" > usr/bin/baton; chmod 755 usr/bin/baton
-cp "$2"/docs/batond.service "$2"/docs/baton-gate.service etc/systemd/system/
-if [ -n "$5" ]; then
-  mkdir -p "$1/debs/partial"
-  apt-get -qq install -y --download-only --no-install-recommends -o Debug::NoLocking=1 -o "Dir::Cache::archives=$1/debs" "$5"
-  for deb in $(find "$1/debs" -name '*.deb'); do dpkg-deb --fsys-tarfile "$deb" | tar -x --keep-directory-symlink; done
-  ldconfig -r .
-fi
-cp -r "$1"/files/. .
-head -c 32 /dev/urandom | od -An -tx1 | tr -d ' \\n' > etc/baton/cluster.key
-systemctl -q --root=. enable batond $4
-systemctl -q --root=. mask systemd-udevd.service systemd-udev-trigger.service systemd-firstboot.service getty.target`;
-
 export class DebianServer {
   /** The namespace of all switches, which also act as gateways and clients. */
   readonly lan = new Namespace('managers', 'lan');
   readonly machine: DebianMachine;
   readonly #space = new Namespace('managers', 'alpha');
-  readonly #folder = createTempDirectory('network');
+  readonly #overlay: HostOverlay;
 
-  /**
-   * `files` maps paths to their contents, and `unit` is the systemd unit to enable. The Debian package `unpack` is
-   * unpacked into the overlay only.
-   */
-  constructor(files: Readonly<Record<string, string>>, unit: string, unpack = '') {
-    const folder = this.#folder;
-    const checkout = fileURLToPath(packageRoot());
-    // The upper layer of an overlay must not be inside its lower layer.
-    execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', folder]);
-    this.machine = new DebianMachine({
-      name: 'alpha',
-      base: '/',
-      folder,
-      shared: checkout,
-      namespace: this.#space.name,
-    });
-    for (const [path, content] of Object.entries({ ...files, '/etc/baton/cluster.yaml': CLUSTER_FILE })) {
-      mkdirSync(dirname(join(folder, 'files', path)), { recursive: true });
-      writeFileSync(join(folder, 'files', path), content, { mode: path.endsWith('.nmconnection') ? 0o600 : 0o644 });
-    }
-    writeFileSync(join(folder, 'files/etc/baton/cluster.key'), '', { mode: 0o600 });
-    const words = [folder, checkout, process.execPath, unit, unpack];
-    execFileSync('unshare', ['--mount', 'sh', '-c', INSTALL, '-', ...words]);
+  constructor(setup: HostSetup) {
+    const files = { ...setup.files, '/etc/baton/cluster.yaml': CLUSTER_FILE };
+    this.#overlay = new HostOverlay('alpha', this.#space.name, { ...setup, files });
+    this.machine = this.#overlay.machine;
     for (const { net } of PRIMARY_NICS) {
       this.lan.ip(`link add lan${net} up type bridge mcast_snooping 0`);
       this.lan.ip(`address add 10.${net}.0.254/24 dev lan${net}`);
@@ -140,10 +95,8 @@ export class DebianServer {
   }
 
   async remove(): Promise<void> {
-    await this.machine.end();
+    await this.#overlay.remove();
     this.#space.remove();
     this.lan.remove();
-    execFileSync('umount', ['--lazy', this.#folder]);
-    rmdirSync(this.#folder);
   }
 }

@@ -1,0 +1,119 @@
+/** One server of a site, with its cables. */
+
+import { execFile, spawnSync } from 'node:child_process';
+import { promisify } from 'node:util';
+import type { DebianMachine } from '../../deb/machine.js';
+import { Namespace } from '../../drivers/linux/inside.js';
+import { HostOverlay } from '../host-overlay.js';
+import type { Action } from './history.js';
+import type { NodeEvent } from './judge.js';
+import { addressesOf, hostSetup, macOf, MANAGER_COMMANDS, nicsOf, VIRTUAL_IPS } from './site.js';
+import type { Nic, NodeName, Site } from './site.js';
+
+const LIST_STATE = 'ip -o address; for family in -4 -6; do ip $family -o route show table all; ip $family rule; done';
+/** These parts of a line change without a reason. */
+const VOLATILE = /^\d+: |\\.*valid_lft.*|expires -?\d+sec|nhid \d+|tentative|nodad/g;
+
+export class Server {
+  readonly node: NodeName;
+  readonly space: Namespace;
+  readonly machine: DebianMachine;
+  readonly events: NodeEvent[] = [];
+  readonly #site: Site;
+  readonly #lan: Namespace;
+  readonly #overlay: HostOverlay;
+  readonly #faulty = new Set<Nic>();
+  readonly #commands: Promise<unknown>[] = [];
+  #isBooting = false;
+
+  /** `id` is unique among the sites of this process, and `lan` is the namespace of the bridge `lan`. */
+  constructor(id: string, node: NodeName, site: Site, lan: Namespace) {
+    this.node = node;
+    this.space = new Namespace('histories', `${id}-${node}`);
+    this.#site = site;
+    this.#lan = lan;
+    this.#overlay = new HostOverlay(`${id}-${node}`, this.space.name, hostSetup(site, node));
+    this.machine = this.#overlay.machine;
+    for (const nic of nicsOf(site)) {
+      this.space.ip(`link add ${nic} address ${macOf(node, nic)} type veth peer name ${node}-${nic} netns ${lan.name}`);
+      lan.ip(`link set ${node}-${nic} master lan up`);
+    }
+  }
+
+  /** A command on the machine may take long, so it runs in the background. */
+  perform(action: Action): void {
+    switch (action.does) {
+      case 'unplug':
+      case 'mute':
+      case 'repair':
+        this.#changeCables(action.does, action.nics);
+        break;
+      case 'manager':
+        this.#start(MANAGER_COMMANDS[this.#site.manager][action.command]);
+        break;
+      case 'restart-daemon':
+        this.#start('systemctl restart batond');
+        break;
+      case 'kill-daemon':
+        this.#start('systemctl kill --kill-who=main --signal=KILL batond');
+        break;
+      case 'reboot':
+        this.#commands.push(this.#reboot());
+    }
+    this.#recordEvent();
+  }
+
+  async waitForCommands(): Promise<void> {
+    await Promise.all(this.#commands);
+  }
+
+  /** Returns the addresses, routes and policy rules, apart from those of the virtual IPs. */
+  async readState(): Promise<Set<string>> {
+    const { stdout } = await promisify(execFile)('ip', ['netns', 'exec', this.space.name, 'sh', '-c', LIST_STATE]);
+    const lines = stdout.split('\n').map((line) => line.replace(VOLATILE, '').replace(/\s+/g, ' ').trim());
+    const isOwn = (line: string): boolean =>
+      !line.includes('table local') && !VIRTUAL_IPS.some((it) => line.includes(it));
+    return new Set(lines.filter(isOwn));
+  }
+
+  /** Flap damping may keep the addresses on the standby for minutes, so an operator ends that. */
+  async returnToPrimary(): Promise<void> {
+    const onStandby = `eth1 inet ${addressesOf(this.node)[0]}/`;
+    if (![...(await this.readState())].some((line) => line.startsWith(onStandby))) return;
+    await this.machine.tryAsync('baton link switch --net public --to eth0');
+    this.#recordEvent();
+  }
+
+  async remove(): Promise<void> {
+    await this.#overlay.remove();
+    this.space.remove();
+  }
+
+  #changeCables(change: 'unplug' | 'mute' | 'repair', nics: readonly Nic[]): void {
+    const setting = { unplug: 'down', mute: 'nomaster', repair: 'master lan up' }[change];
+    const present = nics.filter((nic) => nicsOf(this.#site).includes(nic));
+    const input = present.map((nic) => `link set ${this.node}-${nic} ${setting}\n`).join('');
+    spawnSync('ip', ['-n', this.#lan.name, '-batch', '-'], { input });
+    for (const nic of present) this.#faulty[change === 'repair' ? 'delete' : 'add'](nic);
+  }
+
+  #start(command: string): void {
+    this.#commands.push(this.machine.tryAsync(command));
+  }
+
+  /** The network namespace outlives the machine, so it is cleared as the kernel's state would be. */
+  async #reboot(): Promise<void> {
+    this.#isBooting = true;
+    await this.machine.end();
+    const clear = nicsOf(this.#site).map((nic) => `ip link set ${nic} down; ip address flush ${nic}`);
+    this.space.run('sh', '-c', `${clear.join('; ')}; ip rule delete priority 100; nft flush ruleset`);
+    await this.machine.boot();
+    this.#isBooting = false;
+    this.#recordEvent();
+  }
+
+  #recordEvent(): void {
+    const isConnected = !this.#isBooting && nicsOf(this.#site).some((nic) => !this.#faulty.has(nic));
+    this.events.push({ atMs: Date.now(), node: this.node, isConnected });
+  }
+}
