@@ -14,9 +14,13 @@ export const REPOSITORY_ROOT = fileURLToPath(new URL('../..', import.meta.url));
 export function createProjectWithClient(): string {
   const folder = createTempDirectory('project');
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-  const fromCore = ['base/back-off', 'event-catalog', 'request', 'reporting/placement-causes'].map(
-    (name) => `dist/src/core/${name}.js`,
-  );
+  const fromCore = [
+    'base/back-off',
+    'base/supported-version',
+    'event-catalog',
+    'request',
+    'reporting/placement-causes',
+  ].map((name) => `dist/src/core/${name}.js`);
   for (const path of ['package.json', 'dist/src/client', ...fromCore]) {
     cpSync(join(REPOSITORY_ROOT, path), join(folder, 'node_modules/baton', path), { recursive: true });
   }
