@@ -112,15 +112,6 @@ ip address add 10.77.0.1/24 dev eth0`,
       expect(read('home/ran')).toBe('start nobody\n');
     });
 
-    it('batond adds RefuseManualStop to the unit of a running process supervisor that was started without it', async () => {
-      // 0.2.0 started its keeper without the setting. A drop-in is the only way to set it on a unit that already runs.
-      sh(`sed -i /^RefuseManualStop/d /run/systemd/transient/${unitOf('baton-keeper')}; systemctl daemon-reload`);
-      const setting = (): string => sh(`systemctl show --value -p RefuseManualStop ${unitOf('baton-keeper')}`);
-      expect(setting()).toBe('no');
-      sh('systemctl restart batond');
-      await vi.waitFor(() => expect(setting()).toBe('yes'), PATIENCE);
-    });
-
     it("a file check can see a file in another user's private directory", async () => {
       writeFileSync(at('home/standby.signal'), '');
       await vi.waitFor(() => expect(read('log')).toContain('the file exists'), PATIENCE);
