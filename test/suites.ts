@@ -78,7 +78,7 @@ export const KERNEL_PARALLEL = [
   'test/host/network/gate-readiness-kernel.test.ts',
   'test/host/network/mac-readiness-kernel.test.ts',
   'test/host/programs/ocf-readiness-kernel.test.ts',
-  'test/network/histories/managers-kernel.test.ts',
+  'test/network/histories/histories-kernel.test.ts',
   'test/network/host-configuration-kernel.test.ts',
   'test/packaging/man-pages-kernel.test.ts',
   'test/packaging/portability-kernel.test.ts',

@@ -6,7 +6,7 @@ import type { HostFacts } from '../../src/cli/doctor/host-facts.js';
 import { KeyError } from '../../src/config/key.js';
 import type { DaemonStatus } from '../../src/core/reporting/daemon-status.js';
 import type { Alarm, MembershipStatus } from '../../src/core/status.js';
-import type { ManagedInterface } from '../../src/host/network/managers/managed-interface.js';
+import type { ManagedInterface } from '../../src/host/network/carrier/managed-interface.js';
 import { emptyNodeStatus } from './bare-status.js';
 import { doctorCluster, healthyEvidence, healthyNic } from './healthy-host.js';
 

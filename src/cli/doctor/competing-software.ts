@@ -4,9 +4,9 @@
  */
 
 import { resolveAltname } from '../../host/network/altnames.js';
-import type { ManagedInterface } from '../../host/network/managers/managed-interface.js';
-import { NETWORK_MANAGER_FOLDER } from '../../host/network/managers/network-manager.js';
-import { NETWORKD_FOLDER } from '../../host/network/managers/networkd.js';
+import type { ManagedInterface } from '../../host/network/carrier/managed-interface.js';
+import { NETWORKD_FOLDER } from '../../host/network/carrier/networkd.js';
+import { NETWORK_MANAGER_FOLDER } from '../../host/network/carrier/nmcli.js';
 import type { Diagnosis } from './diagnosis.js';
 import { configuredNics, type HostFacts, type HostProcess } from './host-facts.js';
 

@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { updateCarrierDropIns } from '../../../src/host/network/managers/carrier-drop-ins.js';
-import type { ManagedInterface } from '../../../src/host/network/managers/managed-interface.js';
-import { isDropInPending, listNetworkdInterfaces } from '../../../src/host/network/managers/networkd.js';
+import { updateCarrierDropIns } from '../../../src/host/network/carrier/drop-ins.js';
+import type { ManagedInterface } from '../../../src/host/network/carrier/managed-interface.js';
+import { isDropInPending, listNetworkdInterfaces } from '../../../src/host/network/carrier/networkd.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';
 
 const NETWORK = '/etc/systemd/network/10-lan.network';

@@ -6,10 +6,10 @@ import { isDeepEqual } from '../core/base/equality.js';
 import type { Ms } from '../core/base/time.js';
 import type { CarrierDependence } from '../core/input.js';
 import { readFileOrNull } from '../host/host-files.js';
-import { updateCarrierDropIns } from '../host/network/managers/carrier-drop-ins.js';
-import type { ManagedInterface, NetworkdInterface } from '../host/network/managers/managed-interface.js';
-import { listNetworkManagerInterfaces } from '../host/network/managers/network-manager.js';
-import { isDropInPending, listNetworkdInterfaces } from '../host/network/managers/networkd.js';
+import { updateCarrierDropIns } from '../host/network/carrier/drop-ins.js';
+import type { ManagedInterface, NetworkdInterface } from '../host/network/carrier/managed-interface.js';
+import { isDropInPending, listNetworkdInterfaces } from '../host/network/carrier/networkd.js';
+import { listNetworkManagerInterfaces } from '../host/network/carrier/nmcli.js';
 
 const CHECK_EVERY_MS: Ms = 10_000;
 /** A manager that starts at the same time as batond has reported its interfaces after this many checks. */
