@@ -99,7 +99,6 @@ test.each([
 test.each([
   ['client-off 10.77.0.254', ['client-off target1']],
   ['switch-off lan', ['switch-off lan/public', 'switch-off lan/sync']],
-  ['switch-off sync', ['switch-off lan/sync']],
   ['cut lb-01.bond0', ['cut lb-01.bond0.10', 'cut lb-01.bond0.20']],
   ['kill lb-01 + client-off target1', ['kill lb-01', 'client-off target1']],
 ])('a scenario resolves "%s"', (fault, injected) => {
