@@ -13,7 +13,7 @@ import { labDirectory } from '../../drivers/namespaces/names.js';
 import { namespacePids } from '../../drivers/namespaces/power.js';
 import { monotonicMs } from '../../drivers/namespaces/prober.js';
 import { Control } from '../../src/client/control.js';
-import { packageRoot } from '../../src/config/version.js';
+import { packageRoot, packageVersion } from '../../src/config/version.js';
 import type { JournalLine } from '../../src/core/reporting/daemon-status.js';
 import { processName, IsolatedSystemd } from '../daemon/systemd.js';
 import { createTempDirectory, removeDirectory } from '../kit/directory.js';
@@ -91,7 +91,7 @@ export class WebSiteFixture {
    * batond under systemd.
    */
   async start(prepare?: string): Promise<void> {
-    if (prepare !== undefined) this.install('0.1.0');
+    if (prepare !== undefined) this.install(packageVersion());
     await Promise.all(
       this.nodes.map((node) =>
         prepare !== undefined && node !== 'gamma' ? this.#boot(node, prepare) : this.lab.startDaemon(node),

@@ -80,7 +80,7 @@ test.skipIf(noSystemd)(
       for (let n = 1; n <= RESTARTS; n++) {
         for (const how of ['kill', 'restart', 'upgrade']) {
           const { pid } = (await daemon())!;
-          if (how === 'upgrade') site.install(`0.1.${n}`);
+          if (how === 'upgrade') site.install(`99.0.${n}`);
           alpha.run('systemctl', ...(how === 'kill' ? ['kill', '--signal=KILL'] : ['restart', '--no-block']), 'batond');
           await waitUntil(`batond adopts the package after ${how} ${n}`, async () => {
             const now = await daemon();
@@ -88,7 +88,7 @@ test.skipIf(noSystemd)(
           });
         }
       }
-      expect((await daemon())!.version).toBe(`0.1.${RESTARTS}`);
+      expect((await daemon())!.version).toBe(`99.0.${RESTARTS}`);
       expect(await site.processes('alpha', 'nginx')).toEqual(before.nginx);
       expect(readFileSync(calls, 'utf8')).toBe('alpha start\n');
       // A probe may be in flight while the probes are counted.
