@@ -1,11 +1,9 @@
 /**
- * V8's flags for a process that runs the simulator on a machine whose cores are all in use. By default, the optimizing
- * compiler and the collector's threads take more than a third of the CPU time, because the state machine has thousands
- * of warm functions and no hot one. Without TurboFan, V8 still has its cheaper optimizing compiler, Maglev.
+ * V8's flags for a process that runs the simulator on a machine whose cores are all in use. They save about a tenth of
+ * the CPU time of the explorer, because the state machine makes many short-lived objects of many shapes.
  */
 export const SIMULATOR_FLAGS = [
   '--min-semi-space-size=32',
   '--single-threaded-gc',
   '--max-valid-polymorphic-map-count=12',
-  '--no-turbofan',
 ];
