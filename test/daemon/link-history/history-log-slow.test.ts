@@ -40,9 +40,8 @@ afterEach(() => {
 });
 
 function tableWith(row: Row): PathTableStatus {
-  const quality = {
-    paths: row === UNKNOWN ? [] : [{ ...cleanPaths(Object.values(PATH))[0]!, sent: (probes += 3), ...row }],
-  };
+  const clean = { ...cleanPaths(Object.values(PATH))[0]!, lastRoundTripMs: 0.21 };
+  const quality = { paths: row === UNKNOWN ? [] : [{ ...clean, sent: (probes += 3), ...row }] };
   // Two networks share a standby, and so report the same paths.
   return { now: now - START, nets: ['a', 'b'].map((name) => ({ name, quality })) };
 }
@@ -117,7 +116,7 @@ describe('the samples', () => {
 });
 
 test('every resolution has the whole time once, with the worst loss and latency, even after a crash', async () => {
-  await sample([...minutes(7), DEAD, { roundTripMs: 80 }, ...minutes(400)]);
+  await sample([...minutes(7), DEAD, { lastRoundTripMs: 80 }, ...minutes(400)]);
   // The daemon is killed, and loses the two samples of its current minute.
   history = new LinkHistoryLog(folder);
   await sample(minutes(31));
