@@ -81,8 +81,10 @@ export interface GateWriteOptions {
  */
 export function* generateGateTransactions(
   order: GateAddressesAndLeaseEnd,
-  { tokenMs: longestMs, history, now, newer }: GateWriteOptions,
+  { tokenMs: lateMaxMs, history, now, newer }: GateWriteOptions,
 ): Generator<GateTransaction, GateOutcome, GateTransactionResult> {
+  // nftables takes whole milliseconds. Rounding up is safe, because the gate's timeout is shortened by the same value.
+  const longestMs = Math.ceil(lateMaxMs);
   const shortMs = shortTokenMs(longestMs);
   while (order.leaseEnd !== null) {
     const tokenMs = history.wasQuick ? shortMs : longestMs;

@@ -1,3 +1,4 @@
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { generateGateTransactions } from '../../drivers/gate-write.js';
 
@@ -37,4 +38,15 @@ test.each([
   [50, 25],
 ])('G2: with a renewLateMax of %i ms, the short token lasts %i ms', (longestMs, shortMs) => {
   expect(attempts({ wasQuick: true }, longestMs, 1)[0]![0]).toBe(shortMs);
+});
+
+test('G2: every token lasts whole milliseconds, as nftables requires, and the lease allows for it', async () => {
+  const renewLateMax = fc.integer({ min: 1, max: 5000 }).map((tenths) => tenths / 10);
+  await fc.assert(
+    fc.property(renewLateMax, fc.boolean(), (longestMs, wasQuick) => {
+      const [token, open] = attempts({ wasQuick }, longestMs, 0)[0]!;
+      expect(token).toSatisfy(Number.isInteger);
+      expect(token + open).toBeLessThan(1000);
+    }),
+  );
 });
