@@ -125,6 +125,15 @@ describe.skipIf(reason)(`notification receivers that use TLS ${reason}`, () => {
     ]);
   });
 
+  test('every webhook passes through a proxy, however quickly the server answers the handshake', async () => {
+    const receivers = Array.from({ length: 8 }, (_, i) => {
+      const url = `https://127.0.0.1:${portOf(https)}/hook${i}`;
+      return `webhook: { url: '${url}', proxy: 'http://me:p%40ss@127.0.0.1:${portOf(proxy)}' }`;
+    });
+    const outcomes = await notifyReceivers(receivers, { SSL_CERT_FILE: certificates.path('authority.pem') });
+    expect(outcomes).toMatchObject(receivers.map(() => ({ outcome: 'taken' })));
+  });
+
   test('a wrong SMTP password is reported as the reason for the failure', async () => {
     const failed = { outcome: 'failed', why: expect.stringContaining('wrong password') as unknown };
     expect(await notify('other', certificates.path('authority.pem'))).toMatchObject([{ outcome: 'taken' }, failed]);

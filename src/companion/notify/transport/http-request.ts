@@ -11,6 +11,7 @@ import {
 import { request as https } from 'node:https';
 import { isIP, type Socket } from 'node:net';
 import { unescape } from 'node:querystring';
+import { Duplex } from 'node:stream';
 import { connect } from 'node:tls';
 import { urlHostWithoutBrackets } from '../../../config/values/server-url.js';
 import { trustedAuthorities } from './authorities.js';
@@ -37,7 +38,10 @@ export async function openPostRequest(
       headers: { Host: url.host, ...headers, ...loginAt(proxy) },
     });
   }
-  const socket = await openTunnel(proxy, `${url.hostname}:${url.port || 443}`, signal);
+  const tunnel = await openTunnel(proxy, `${url.hostname}:${url.port || 443}`, signal);
+  // Node's HTTP client drops a connection whose socket has unread bytes when the request begins, and a nearby server has
+  // answered the TLS handshake by then. It cannot see the socket behind a plain stream.
+  const socket = Duplex.from({ readable: tunnel, writable: tunnel });
   const host = urlHostWithoutBrackets(url);
   const tls = { socket, host, ca: trustedAuthorities(), ...(isIP(host) === 0 && { servername: host }) };
   return https(url, { ...options, defaultPort: 443, createConnection: () => connect(tls) });
