@@ -41,6 +41,7 @@ export async function openPostRequest(
   const tunnel = await openTunnel(proxy, `${url.hostname}:${url.port || 443}`, signal);
   // Node's HTTP client drops a connection whose socket has unread bytes when the request begins, and a nearby server has
   // answered the TLS handshake by then. It cannot see the socket behind a plain stream.
+  // @ts-expect-error Node accepts a pair of its own streams, but its type declarations list only web streams.
   const socket = Duplex.from({ readable: tunnel, writable: tunnel });
   const host = urlHostWithoutBrackets(url);
   const tls = { socket, host, ca: trustedAuthorities(), ...(isIP(host) === 0 && { servername: host }) };
