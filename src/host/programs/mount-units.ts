@@ -10,6 +10,7 @@ import {
 } from '../../config/rules/shared-disk.js';
 import { programsInStartOrder } from '../../core/placement/programs.js';
 import { readFileOrNull } from '../host-files.js';
+import { valuesOf } from '../systemd-file.js';
 import type { ProgramFinding } from './program-finding.js';
 import { membersOf, querySystemdUnitProperties, unitNamesIn, type UnitProperties } from './unit-graph.js';
 
@@ -37,7 +38,6 @@ function readMountUnit(unit: UnitProperties): Mount {
   const text = unitNamesIn(unit, 'FragmentPath', 'DropInPaths')
     .map((path) => readFileOrNull(path) ?? '')
     .join('\n');
-  const setting = (name: string): string =>
-    [...text.matchAll(new RegExp(`^[ \\t]*${name}[ \\t]*=(.*)$`, 'gm'))].at(-1)?.[1]!.trim() ?? '';
+  const setting = (name: string): string => valuesOf(text, name).at(-1) ?? '';
   return { device: setting('What'), type: setting('Type'), options: setting('Options') };
 }

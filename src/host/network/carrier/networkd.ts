@@ -4,23 +4,20 @@ import { statSync } from 'node:fs';
 import { uptime } from 'node:os';
 import { basename, join } from 'node:path';
 import { listDirectoryOrEmpty, readFileOrNull } from '../../host-files.js';
+import { valuesOf } from '../../systemd-file.js';
 import type { NetworkdInterface } from './managed-interface.js';
 
 export const NETWORKD_FOLDER = '/etc/systemd/network';
 /** The administrator's own drop-ins sort later, and so take precedence. */
 export const NETWORKD_DROP_IN = '00-baton-carrier.conf';
 
-/** Of several drop-ins with one name, networkd reads the one in the last of these directories. */
+/** If several drop-ins have one name, networkd reads the one in the last of these directories. */
 const FOLDERS = ['/usr/lib/systemd/network', '/run/systemd/network', NETWORKD_FOLDER];
 const TRUE = /^(?:yes|true|on|1|infinite|infinity)$/i;
 const FALSE = /^(?:no|false|off|0|none)?$/i;
 const TICKS_PER_SECOND = 100;
 
 export const dropInPath = (file: string): string => join(NETWORKD_FOLDER, `${file}.d`, NETWORKD_DROP_IN);
-
-function valuesOf(text: string, key: string): string[] {
-  return Array.from(text.matchAll(new RegExp(`^[ \\t]*${key}[ \\t]*=(.*)$`, 'gm')), ([, value]) => value!.trim());
-}
 
 /** Returns the paths of a `.network` file and of its drop-ins, in the order in which networkd reads them. */
 function withDropIns(root: string, path: string): string[] {
