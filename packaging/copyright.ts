@@ -66,7 +66,7 @@ export function libraryLicense(
   return { ...component, terms: `${terms}\n${readMatchingFiles(/^notice/i)}` };
 }
 
-/** Returns the terms of the MIT license, for a library that only names it. They are those of baton, without its copyright line. */
+/** Returns the terms of the MIT license, for a library that only names it. They are baton's terms, without its copyright line. */
 function mitTerms(root: string): string {
   const text = readFileSync(join(root, 'LICENSE'), 'utf8');
   return text.slice(text.indexOf('Permission is hereby granted'));

@@ -356,7 +356,7 @@ export interface PackageStatus {
   provider?: ProviderStatus;
   /** The result of the reachability probes. It is absent if they are turned off. */
   reachability?: ReachabilityStatus;
-  /** What clients get from each known port. */
+  /** The state of each known port, as clients see it. */
   ports?: PortStatus[];
   /** The drain in progress: the node that the package has left, its open connections, and the time to the deadline. */
   drain?: { node: string; connections: number; remainingMs: Ms; uncovered?: string };

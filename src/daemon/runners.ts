@@ -41,8 +41,8 @@ export class MainThreadActionRunner {
 
   constructor({ tell, watchdog, bootId, ...options }: RunnersOptions) {
     this.#take = options.take;
-    this.watchdog = new Watchdog(watchdog, new ArmedWatchdogs(options.runDir, bootId), (trouble) =>
-      this.#take({ kind: 'watchdog-changed', trouble }),
+    this.watchdog = new Watchdog(watchdog, new ArmedWatchdogs(options.runDir, bootId), (problem) =>
+      this.#take({ kind: 'watchdog-changed', trouble: problem }),
     );
     this.#agents = new AgentRunner(options.take, reserveLauncherOrDirectSpawn);
     this.keeper = new KeeperClient({

@@ -47,7 +47,7 @@ function generateFault(random: Random, site: Site, { node, nic }: TimedLock): Ti
 export function generateLockHistory(seed: number): History {
   const random = new Random(seed).stream('locks');
   const site = generateSite(random);
-  // The package starts on the first node, so that one always has a lock and a fault.
+  // The package starts on the first node, which therefore always has a lock and a fault.
   const isChosen = (index: number, probability: number): boolean => index === 0 || chance(random, probability);
   const locks = nodesOf(site)
     .filter((_, i) => isChosen(i, 0.5))

@@ -1,6 +1,6 @@
 /**
  * Records in the run directory which watchdog devices baton has armed in this boot. A device stays armed through a
- * restart of batond, whose new configuration may not name it, and opening any other device would arm that one.
+ * restart of batond, whose new configuration may not name it, and opening a device that is not armed would arm it.
  */
 
 import { join } from 'node:path';

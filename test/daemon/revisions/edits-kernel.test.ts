@@ -65,7 +65,7 @@ test.skipIf(reason)(
 );
 
 test.skipIf(reason)(
-  `F16: the edit that loses after a split stays in its file, and the status says so ${reason ?? ''}`,
+  `F16: the edit that loses after a split stays in its file, and the status reports it ${reason ?? ''}`,
   async () => {
     const { lab, path, editPackage, apply, hasPeer } = await startPair();
     const split = parseFault('split alpha|beta');

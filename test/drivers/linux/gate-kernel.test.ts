@@ -429,7 +429,7 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
     },
   );
 
-  it("the load of 40,000 networks has no listener, and is told from the gate's own transactions", async () => {
+  it("the load of 40,000 networks has no listener, and is distinguished from the gate's own transactions", async () => {
     addAddresses();
     const writer = await startWriter();
     const version = async (): Promise<number> => {

@@ -19,7 +19,7 @@ const LIFETIME_S = 1800;
 const SETTLE_MS: Ms = 60_000;
 const RECENT_MS: Ms = 1500;
 
-/** Each host has its addresses in the subnet, and those of the clients behind it. */
+/** Each host has its addresses in the subnet, and also the addresses of the clients behind it. */
 const HOSTS = {
   near: { own: ['10.77.0.50', 'fd77::50'], clients: { near: ['10.77.0.50', 'fd77::50'] } },
   router: { own: [ROUTER[4], ROUTER[6]], clients: { far: ['10.88.0.50', 'fd88::50'] } },

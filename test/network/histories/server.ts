@@ -67,7 +67,7 @@ export class Server {
     await Promise.all(this.#commands);
   }
 
-  /** Returns the addresses, routes and policy rules, apart from those of the virtual IPs. */
+  /** Returns the addresses, routes and policy rules that do not mention a virtual IP. */
   async readState(): Promise<Set<string>> {
     const { stdout } = await promisify(execFile)('ip', ['netns', 'exec', this.space.name, 'sh', '-c', LIST_STATE]);
     const lines = stdout.split('\n').map((line) => line.replace(VOLATILE, '').replace(/\s+/g, ' ').trim());

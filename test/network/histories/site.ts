@@ -132,7 +132,7 @@ export function hostSetup(site: Site, node: NodeName): HostSetup {
   return { ...setup, files: { ...setup.files, '/etc/hostname': node, '/etc/baton/cluster.yaml': clusterFile(site) } };
 }
 
-/** What an administrator does with each manager while batond runs. */
+/** The commands that an administrator runs for each manager while batond runs. */
 export const MANAGER_COMMANDS = {
   ifupdown: { restart: 'systemctl restart networking', reconfigure: 'ifdown eth0; ifup eth0', reload: 'ifup -a' },
   'systemd-networkd': {
