@@ -3,8 +3,8 @@
  * two implementations: `linux` (the real kernel) and `simulator` (memory and virtual time).
  */
 
+import type { Ms } from '../src/base/time.js';
 import type { Action } from '../src/core/action.js';
-import type { Ms } from '../src/core/base/time.js';
 import type { Input } from '../src/core/input.js';
 
 export interface Driver {

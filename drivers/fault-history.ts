@@ -1,7 +1,7 @@
 /** Records when a lab's faults were injected and healed. */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Ms } from '../src/core/base/time.js';
+import type { Ms } from '../src/base/time.js';
 import type { FaultInterval } from './lab.js';
 import type { Fault } from './scenario/fault.js';
 

@@ -3,8 +3,8 @@
  * The real gate and the simulated gate share these decisions.
  */
 
-import { isDeepEqual } from '../src/core/base/equality.js';
-import type { Ms } from '../src/core/base/time.js';
+import { isDeepEqual } from '../src/base/equality.js';
+import type { Ms } from '../src/base/time.js';
 import { REMAINDER_MIN_MS, shortTokenMs, SLACK_MS, type GateAddressesAndLeaseEnd } from './gate-write.js';
 
 /** A grant on a local network takes less time than this, so there is a timeout for each of these milliseconds. */

@@ -7,7 +7,7 @@
  *    └───────── the token expired ──────────┘
  */
 
-import type { Ms } from '../src/core/base/time.js';
+import type { Ms } from '../src/base/time.js';
 import type { GateOutcome } from '../src/core/input.js';
 import type { GateRelay } from '../src/core/io/relay.js';
 

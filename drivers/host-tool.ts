@@ -5,7 +5,7 @@
  */
 
 import { spawn, spawnSync, type SpawnSyncOptions } from 'node:child_process';
-import type { Ms } from '../src/core/base/time.js';
+import type { Ms } from '../src/base/time.js';
 
 const TIMEOUT_MS: Ms = 30_000;
 const OUTPUT_MAX_BYTES = 64 << 20;

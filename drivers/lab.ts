@@ -4,7 +4,7 @@
  * The same scenario runs on both.
  */
 
-import type { Ms } from '../src/core/base/time.js';
+import type { Ms } from '../src/base/time.js';
 import type { BriefStatus, JournalEntry, NodeStatus } from '../src/core/status.js';
 import type { Fault, Scenario } from './scenario/scenario.js';
 

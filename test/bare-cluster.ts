@@ -1,6 +1,6 @@
 /** The default values of the configuration file, for tests that build their `Cluster` object by hand. */
 
-import type { Cluster, Net, Package } from '../src/config/cluster.js';
+import type { Cluster, Net, Package } from '../src/base/cluster.js';
 
 export const CLUSTER_DEFAULTS = {
   name: 'shop',

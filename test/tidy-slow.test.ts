@@ -55,7 +55,7 @@ const importsOf = perFile((path) => {
   return found;
 });
 
-/** A file may import only from its own layer and from the layers after it. `core` and `config` may also import each other. */
+/** A file may import only from its own layer and from the layers after it. */
 const LAYERS = [
   'cli',
   'daemon',
@@ -68,6 +68,7 @@ const LAYERS = [
   'render',
   'core',
   'config',
+  'base',
 ];
 const layerOf = (path: string): string => (path.startsWith('drivers/') ? 'drivers' : path.split('/')[1]!);
 const isLayered = (path: string): boolean => /^(?:src|drivers)\//.test(path);
@@ -75,14 +76,14 @@ const isLayered = (path: string): boolean => /^(?:src|drivers)\//.test(path);
 /** The stages of the state machine, in the order in which data flows through them. */
 const STAGES = ['wire', 'health', 'membership', 'reachability', 'placement', 'takeover', 'reconfig'];
 const stageOf = (path: string): number => STAGES.indexOf(/^src\/core\/([^/]+)\//.exec(path)?.[1] ?? '');
-/** These files of `core` describe stored files or draw random numbers, and are not part of the state machine. */
+/** These files describe stored files or draw random numbers, and are not part of the state machine. */
 const OUTSIDE_THE_MACHINE = [
   'src/core/io/recording.ts',
-  'src/core/configured/revision-record.ts',
-  'src/core/base/random.ts',
+  'src/base/configured/revision-record.ts',
+  'src/base/random.ts',
 ];
 const isSharedByStages = (path: string): boolean =>
-  path.startsWith('src/core/') && stageOf(path) < 0 && !OUTSIDE_THE_MACHINE.includes(path);
+  /^src\/(?:core|base)\//.test(path) && stageOf(path) < 0 && !OUTSIDE_THE_MACHINE.includes(path);
 const pureFiles = product.filter((path) => stageOf(path) >= 0 || isSharedByStages(path));
 
 /** Lists the imports of `paths` that `isWrong` rejects. */
@@ -104,19 +105,18 @@ describe('layers', () => {
     );
   });
 
-  test('imports between layers run in one direction, except between core and config', () => {
-    const wrong = wrongImports(product.filter(isLayered), (path, module) => {
-      if (!isLayered(module) || (layerOf(path) === 'config' && layerOf(module) === 'core')) return false;
-      return LAYERS.indexOf(layerOf(module)) < LAYERS.indexOf(layerOf(path));
-    });
+  test('imports between layers run in one direction', () => {
+    const wrong = wrongImports(
+      product.filter(isLayered),
+      (path, module) => isLayered(module) && LAYERS.indexOf(layerOf(module)) < LAYERS.indexOf(layerOf(path)),
+    );
     expect(wrong).toEqual([]);
   });
 
-  test('each stage of the state machine imports only from itself, from earlier stages, from the shared files of src/core, and types from src/config', () => {
+  test('each stage of the state machine imports only from itself, from earlier stages, and from the shared files of src/core and src/base', () => {
     const stageFiles = pureFiles.filter((path) => stageOf(path) >= 0);
-    const wrong = wrongImports(stageFiles, (path, module, typeOnly) => {
+    const wrong = wrongImports(stageFiles, (path, module) => {
       if (stageOf(module) >= 0) return stageOf(module) > stageOf(path);
-      if (module.startsWith('src/config/')) return !typeOnly;
       return !isSharedByStages(module) || module === 'src/core/node.ts';
     });
     expect(wrong).toEqual([]);
@@ -134,45 +134,17 @@ describe('layers', () => {
     expect(composing).toEqual(['src/core/node.ts']);
   });
 
-  test.each([
-    [
-      'src/config/',
-      [
-        'input.ts',
-        'configured/revision.ts',
-        'base/time.ts',
-        'configured/secret.ts',
-        'configured/address-label.ts',
-        'configured/arbiter-location.ts',
-        'configured/arp-inspection.ts',
-        'configured/check-kinds.ts',
-        'configured/routed.ts',
-        'configured/target-loss.ts',
-        'membership/leases/lease-duration.ts',
-        'wire/ip.ts',
-        'wire/macvlan.ts',
-      ],
-    ],
-    ['src/core/membership/leases/lease-duration.ts', ['base/time.ts', 'wire/clock.ts']],
-    [
-      'src/client/',
-      [
-        'base/time.ts',
-        'input.ts',
-        'status.ts',
-        'request.ts',
-        'reporting/reason.ts',
-        'reporting/daemon-status.ts',
-        'reporting/placement-causes.ts',
-        'event-catalog.ts',
-        'base/avoidance.ts',
-        'base/back-off.ts',
-        'base/supported-version.ts',
-      ],
-    ],
-  ])('%s imports only a few self-contained files from core', (folder, allowed) => {
-    // Redaction also hides secrets in the node's state, so it needs to know more of core.
-    const files = product.filter((path) => path.startsWith(folder) && !path.startsWith('src/config/redaction/'));
+  test('the client imports only a few self-contained files from core', () => {
+    const allowed = [
+      'input.ts',
+      'status.ts',
+      'request.ts',
+      'reporting/reason.ts',
+      'reporting/daemon-status.ts',
+      'reporting/placement-causes.ts',
+      'event-catalog.ts',
+    ];
+    const files = product.filter((path) => path.startsWith('src/client/'));
     const wrong = wrongImports(
       files,
       (_, module) => module.startsWith('src/core/') && !allowed.includes(module.slice('src/core/'.length)),

@@ -3,7 +3,7 @@
  * would time out only because they compete for the CPU. The time in the queue does not count toward a check's timeout.
  */
 
-import type { Ms } from '../../src/core/base/time.js';
+import type { Ms } from '../../src/base/time.js';
 import type { HealthCheckResultInput, RunHealthCheckAction } from './agent-port.js';
 import { runCheck, runFileChecksTogether } from './check-runner.js';
 

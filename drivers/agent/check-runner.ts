@@ -2,10 +2,10 @@
 
 import { connect } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { CheckTarget } from '../../src/config/cluster.js';
-import type { Ms } from '../../src/core/base/time.js';
-import { traitsOfCheck } from '../../src/core/configured/check-kinds.js';
-import { secretsInCommand } from '../../src/core/configured/secret.js';
+import type { CheckTarget } from '../../src/base/cluster.js';
+import { traitsOfCheck } from '../../src/base/configured/check-kinds.js';
+import { secretsInCommand } from '../../src/base/configured/secret.js';
+import type { Ms } from '../../src/base/time.js';
 import type { AgentOutcome, CheckFailure } from '../../src/core/input.js';
 import { lastOutputLine } from '../../src/core/reporting/journal.js';
 import { keeperExecutablePath } from '../keeper/unit.js';

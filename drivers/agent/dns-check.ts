@@ -6,7 +6,7 @@
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
-import type { CheckTarget } from '../../src/config/cluster.js';
+import type { CheckTarget } from '../../src/base/cluster.js';
 import type { CheckFailure } from '../../src/core/input.js';
 
 const HEADER_BYTES = 12;

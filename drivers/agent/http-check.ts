@@ -4,8 +4,8 @@
  */
 
 import { connect, isIP, type Socket } from 'node:net';
-import type { CheckTarget } from '../../src/config/cluster.js';
-import { endpointOfUrl } from '../../src/config/model/check-endpoint.js';
+import type { CheckTarget } from '../../src/base/cluster.js';
+import { endpointOfUrl } from '../../src/base/model/check-endpoint.js';
 import type { CheckFailure } from '../../src/core/input.js';
 
 const HEADER_BYTES_MAX = 65_536;

@@ -9,7 +9,7 @@ import { existsSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Ms } from '../../src/core/base/time.js';
+import type { Ms } from '../../src/base/time.js';
 import { startKeeperUnit } from '../keeper/unit.js';
 import { DIRECT_SPAWN_RESERVATION, type CommandSpawnReservation } from './child.js';
 import { REPLY_HEADER_LENGTH, LaunchedChild } from './launched-child.js';

@@ -4,7 +4,7 @@
  */
 
 import { XMLParser, XMLValidator } from 'fast-xml-parser';
-import { isRecord } from '../../src/core/base/guards.js';
+import { isRecord } from '../../src/base/guards.js';
 import { runCommandInSandbox } from './run-once.js';
 
 export interface AgentParameter {

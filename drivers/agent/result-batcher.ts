@@ -1,6 +1,6 @@
-/** Collects check results and program reports, so that the state machine evaluates them together (src/core/base/batching.ts). */
+/** Collects check results and program reports, so that the state machine evaluates them together (src/base/batching.ts). */
 
-import type { Ms } from '../../src/core/base/time.js';
+import type { Ms } from '../../src/base/time.js';
 import type { AgentChannelInput } from './agent-port.js';
 
 interface ResultBatcherOptions {

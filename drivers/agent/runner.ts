@@ -4,8 +4,8 @@
  * output is truncated to a limit. Every run ends with exactly one `agent-exited` input.
  */
 
-import type { Ms } from '../../src/core/base/time.js';
-import { redactSecrets } from '../../src/core/configured/secret.js';
+import { redactSecrets } from '../../src/base/configured/secret.js';
+import type { Ms } from '../../src/base/time.js';
 import type { AgentOutcome } from '../../src/core/input.js';
 import { monotonicMs } from '../linux/runtime/wake-timer.js';
 import type { AgentExitedInput, RunFenceAgentAction } from './agent-port.js';

@@ -3,8 +3,8 @@
  * hang, so a separate process performs it.
  */
 
-import type { Cluster } from '../../src/config/cluster.js';
-import { configuredArbiter } from '../../src/config/model/arbiter.js';
+import type { Cluster } from '../../src/base/cluster.js';
+import { configuredArbiter } from '../../src/base/model/arbiter.js';
 import type { ArbiterAnswer } from '../../src/core/membership/arbiter/arbiter-record.js';
 import type { ArbiterAction } from './arbiter-port.js';
 

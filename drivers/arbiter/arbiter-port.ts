@@ -5,7 +5,7 @@
  *          ◀─arbiter-answered─       always within `withinMs`
  */
 
-import type { Arbiter } from '../../src/config/cluster.js';
+import type { Arbiter } from '../../src/base/cluster.js';
 import type { Action } from '../../src/core/action.js';
 import type { Input } from '../../src/core/input.js';
 import type { ThreadPort } from '../linux/runtime/thread-port.js';

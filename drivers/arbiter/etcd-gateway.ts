@@ -9,8 +9,8 @@ import { Agent as PlainAgent, request as plainRequest, type ClientRequest, type 
 import { Agent as TlsAgent, request as tlsRequest } from 'node:https';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import type { Ms } from '../../src/base/time.js';
 import { PEM_FILE_MAX_BYTES, readRegularFileSync } from '../../src/config/reading/bounded-file.js';
-import type { Ms } from '../../src/core/base/time.js';
 import type { EtcdArbiterSettings } from './arbiter-port.js';
 import { DnsCache } from './dns-cache.js';
 import { explainEtcdError, explainHttpError, type EtcdFailure, type ConnectionStage } from './etcd-errors.js';

@@ -4,7 +4,7 @@
  * fails.
  */
 
-import type { Ms } from '../../src/core/base/time.js';
+import type { Ms } from '../../src/base/time.js';
 import type {
   ArbiterRequest,
   ArbiterRegisterResponse,

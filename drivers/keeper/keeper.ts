@@ -6,9 +6,9 @@
 
 import { resolve } from 'node:path';
 import { setImmediate } from 'node:timers/promises';
+import { secretValues, secretsInCommand, redactSecrets } from '../../src/base/configured/secret.js';
+import type { Ms } from '../../src/base/time.js';
 import type { KeeperAction, RunProgramAction } from '../../src/core/action.js';
-import type { Ms } from '../../src/core/base/time.js';
-import { secretValues, secretsInCommand, redactSecrets } from '../../src/core/configured/secret.js';
 import type { KeeperInput, ProgramRun } from '../../src/core/input.js';
 import { isOcfExitReason } from '../../src/core/placement/ocf.js';
 import { commandFor } from '../../src/core/placement/programs.js';

@@ -5,9 +5,9 @@
 
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import type { Ms } from '../../src/base/time.js';
 import { packageRoot } from '../../src/config/version.js';
 import type { RunProgramAction } from '../../src/core/action.js';
-import type { Ms } from '../../src/core/base/time.js';
 import type { ProgramRun } from '../../src/core/input.js';
 import { programTimeoutMs } from '../../src/core/placement/programs.js';
 import type { ProgramRecord } from './records.js';

@@ -6,7 +6,7 @@
 
 import { chmod, mkdir, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { isRecord } from '../../src/core/base/guards.js';
+import { isRecord } from '../../src/base/guards.js';
 import type { FenceFault, Scenario } from '../scenario/scenario.js';
 import { labCommandDirectory } from './names.js';
 import type { UndoFault, LabNetwork } from './wire-faults.js';

@@ -1,6 +1,6 @@
 /** Injects the faults that cut off clients or probes, while every link, daemon and local health check still works. */
 
-import { withoutZone } from '../../src/core/wire/ip.js';
+import { withoutZone } from '../../src/base/ip.js';
 import { MAC_ZERO } from '../../src/core/wire/mac.js';
 import { floatingAddresses } from '../scenario/floating.js';
 import type { ReachabilityFault, Scenario } from '../scenario/scenario.js';

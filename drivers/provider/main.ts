@@ -6,7 +6,7 @@
  * BATON_PROVIDER_IDS. It prints a line `missing=TEXT` or `unchecked=TEXT` for each problem.
  */
 
-import type { ShippedProvider } from '../../src/config/model/provider-address.js';
+import type { ShippedProvider } from '../../src/base/model/provider-address.js';
 import { RATE_LIMITED_EXIT_CODE } from '../../src/core/io/provider-command.js';
 import { readEnvironmentFile } from './environment-file.js';
 import { NotFoundError, RateLimitedError } from './provider-cli.js';

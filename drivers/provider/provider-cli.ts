@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
-import { isSecret, redactSecrets } from '../../src/core/configured/secret.js';
+import { isSecret, redactSecrets } from '../../src/base/configured/secret.js';
 import { whyProgramIsUnsafeToRun } from '../agent/trust.js';
 import { runToolSync } from '../host-tool.js';
 

@@ -1,7 +1,7 @@
 /** Lists the provider commands that baton ships, and locates the program that runs them in this installation. */
 
 import { fileURLToPath } from 'node:url';
-import type { ShippedProvider } from '../../src/config/model/provider-address.js';
+import type { ShippedProvider } from '../../src/base/model/provider-address.js';
 import { packageRoot } from '../../src/config/version.js';
 import { awsElasticIp, awsPrivateIp, awsRoute } from './aws.js';
 import { hetznerFloatingIp } from './hetzner.js';

@@ -1,7 +1,7 @@
 /** Defines the arguments that follow the name of a fault: which field each one fills, and how it is parsed. */
 
 import * as z from 'zod';
-import type { Ms } from '../../src/core/base/time.js';
+import type { Ms } from '../../src/base/time.js';
 
 /** Parses a duration such as `250ms`, `2s` or `1m` into milliseconds. */
 export const duration = z

@@ -1,7 +1,7 @@
 /** Extracts the virtual IPs from a scenario's configuration file, even if a daemon would reject that file. */
 
+import { withZone } from '../../src/base/ip.js';
 import { parseAddress } from '../../src/config/values/address.js';
-import { withZone } from '../../src/core/wire/ip.js';
 import { parsedCluster } from './parsed-cluster.js';
 import type { Scenario } from './scenario.js';
 

@@ -1,6 +1,6 @@
 /** Completes a scenario's topology with the VLANs that the names of the configured interfaces imply, such as `bond0.10`. */
 
-import type { Cluster, ClusterNode, NodeNet } from '../../src/config/cluster.js';
+import type { Cluster, ClusterNode, NodeNet } from '../../src/base/cluster.js';
 import { parsePrefix, prefixContains } from '../../src/config/values/address.js';
 import { allParsedClusters } from './parsed-cluster.js';
 import type { Scenario } from './scenario.js';

@@ -1,9 +1,9 @@
 /** Connects health checks to the HTTP servers that the kernel lab runs on each node. */
 
-import type { CheckTarget } from '../../src/config/cluster.js';
-import { endpointOfCheck, loopbackAddresses } from '../../src/config/model/check-endpoint.js';
+import type { CheckTarget } from '../../src/base/cluster.js';
+import { processNameOfCheck } from '../../src/base/configured/check-kinds.js';
+import { endpointOfCheck, loopbackAddresses } from '../../src/base/model/check-endpoint.js';
 import { buildHealthCheckFromConfig, check as checkSchema } from '../../src/config/schema/check-schema.js';
-import { processNameOfCheck } from '../../src/core/configured/check-kinds.js';
 
 /** The ports of the stand-ins lie above the kernel's ephemeral ports, where services rarely listen. */
 const FIRST_STAND_IN_PORT = 61_100;

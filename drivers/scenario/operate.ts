@@ -1,7 +1,7 @@
 /** Parses the operator commands in a scenario's `do` steps, with the CLI's syntax, for a lab that has no CLI. */
 
 import { parseArgs } from 'node:util';
-import type { ConfigTextId } from '../../src/core/configured/revision.js';
+import type { ConfigTextId } from '../../src/base/configured/revision.js';
 import {
   isRequestName,
   listRequestFields,

@@ -4,8 +4,8 @@
  */
 
 import { readFileSync, statSync } from 'node:fs';
-import type { Cluster, CommandLine, Package } from '../../src/config/cluster.js';
-import { programsInStartOrder } from '../../src/core/placement/programs.js';
+import type { Cluster, CommandLine, Package } from '../../src/base/cluster.js';
+import { programsInStartOrder } from '../../src/base/configured/package-programs.js';
 import { localCheckPort } from './lab-checks.js';
 import { allParsedClusters } from './parsed-cluster.js';
 import { scenarioFaults } from './scenario-faults.js';

@@ -1,10 +1,10 @@
 /** Parses the configurations of a scenario as a daemon would. */
 
 import { stringify } from 'yaml';
-import type { Cluster } from '../../src/config/cluster.js';
+import type { Cluster } from '../../src/base/cluster.js';
+import { memoizeByObject } from '../../src/base/computed-once.js';
 import { parseCluster } from '../../src/config/parse.js';
 import { ClusterFileError } from '../../src/config/problem.js';
-import { memoizeByObject } from '../../src/core/base/computed-once.js';
 import type { Scenario } from './scenario.js';
 
 /** Returns null for a configuration that a daemon refuses, which a scenario may contain on purpose. */

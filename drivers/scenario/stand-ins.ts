@@ -3,7 +3,7 @@
  * servers, so nothing in it may be run, opened or written on this host. A key that is not in the table skips the scenario.
  */
 
-import { isRecord } from '../../src/core/base/guards.js';
+import { isRecord } from '../../src/base/guards.js';
 import { standInForCheck } from './lab-checks.js';
 import type { Scenario } from './scenario.js';
 

@@ -3,7 +3,7 @@
  * order in which they were scheduled.
  */
 
-import type { Ms } from '../../src/core/base/time.js';
+import type { Ms } from '../../src/base/time.js';
 
 export interface Timer {
   readonly at: Ms;

@@ -9,12 +9,12 @@
  * network.ts builds the simulation, faults.ts injects faults into it, and trace.ts records what happens.
  */
 
-import type { Cluster } from '../../src/config/cluster.js';
-import type { Ms } from '../../src/core/base/time.js';
+import type { Cluster } from '../../src/base/cluster.js';
+import { isLinkLocal } from '../../src/base/ip.js';
+import type { Ms } from '../../src/base/time.js';
 import type { OperatorAnswer, OperatorRequest } from '../../src/core/request.js';
 import type { BriefStatus, JournalEntry, NodeStatus } from '../../src/core/status.js';
 import { floatingAddressIds } from '../../src/core/takeover/floating/floating-address.js';
-import { isLinkLocal } from '../../src/core/wire/ip.js';
 import { FaultHistory } from '../fault-history.js';
 import type {
   ObservedAnnouncement,

@@ -3,7 +3,7 @@
  * text.
  */
 
-import type { Ms } from '../../src/core/base/time.js';
+import type { Ms } from '../../src/base/time.js';
 
 export interface TraceLine {
   at: Ms;

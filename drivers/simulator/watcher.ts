@@ -4,7 +4,7 @@
  * the host to which the provider directs it, if its package runs there.
  */
 
-import { withoutZone } from '../../src/core/wire/ip.js';
+import { withoutZone } from '../../src/base/ip.js';
 import type { OwnershipInterval, SplitBrainInterval } from '../lab.js';
 import type { Host } from './host/host.js';
 import { Macvlan } from './kernel/macvlan.js';

@@ -7,7 +7,7 @@
  * only after the simulation has changed.
  */
 
-import type { Ms } from '../../src/core/base/time.js';
+import type { Ms } from '../../src/base/time.js';
 import type { decodeArp } from '../../src/core/wire/arp.js';
 import type { decodeNdp } from '../../src/core/wire/ndp.js';
 import { Clock } from './clock.js';

@@ -4,13 +4,13 @@
  */
 
 import { Args, Flags } from '@oclif/core';
+import { isDeepEqual } from '../base/equality.js';
 import type { Control } from '../client/control.js';
 import { NotActiveNodeError, runCopyJob, type CopyRunOptions } from '../companion/copy/run.js';
 import { copyTasksForNode, type CopyOutcome, type CopyTask } from '../companion/copy/task.js';
 import { parseCluster } from '../config/parse.js';
 import { unknownNameMessage } from '../config/problem.js';
 import { redactArguments } from '../config/redaction/secrets.js';
-import { isDeepEqual } from '../core/base/equality.js';
 import { colorizerFor } from '../render/text/colors.js';
 import { formatCount } from '../render/text/words.js';
 import { BatonCommand, EXIT, CommandFailure } from './command.js';

@@ -2,8 +2,8 @@
 
 import { constants } from 'node:fs';
 import { isAccessDenied } from '../../drivers/file-access.js';
+import type { Cluster } from '../base/cluster.js';
 import { Control } from '../client/control.js';
-import type { Cluster } from '../config/cluster.js';
 import { parseCluster, readClusterFile } from '../config/parse.js';
 
 /** Reads the configuration file. If this user may not read it, batond supplies its configuration without the secrets. */

@@ -1,10 +1,10 @@
 /** Translates the other ways to name a subject of `baton why` to the name that the status uses. */
 
+import type { Cluster } from '../base/cluster.js';
+import { nodeWithAddress } from '../base/configured/arbiter-location.js';
+import { configuredArbiter } from '../base/model/arbiter.js';
 import type { Control } from '../client/control.js';
-import type { Cluster } from '../config/cluster.js';
-import { configuredArbiter } from '../config/model/arbiter.js';
 import { parseAddress } from '../config/values/address.js';
-import { nodeWithAddress } from '../core/configured/arbiter-location.js';
 import type { NodeStatus } from '../core/status.js';
 import { resolveVirtualIpToPackageName, splitNodeAndNicInStatus } from '../render/text/subject.js';
 

@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { nextBackOffMs } from '../core/base/back-off.js';
+import { nextBackOffMs } from '../base/back-off.js';
 import type { MoveListener } from './move-watch.js';
 import type { Leaving, Moved } from './whereabouts.js';
 

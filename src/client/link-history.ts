@@ -1,6 +1,6 @@
 /** Defines the history of loss and latency that the control socket returns. Times are milliseconds since 1970. */
 
-import type { Ms } from '../core/base/time.js';
+import type { Ms } from '../base/time.js';
 
 export const MINUTE_MS: Ms = 60_000;
 export const HOUR_MS: Ms = 60 * MINUTE_MS;

@@ -4,7 +4,7 @@
  * its source, its target and the coordinator.
  */
 
-import { backOffDelayMs } from '../core/base/back-off.js';
+import { backOffDelayMs } from '../base/back-off.js';
 import { isEventUsedFor } from '../core/event-catalog.js';
 import { closeOnAbort, connectWithin, pauseBeforeReconnect } from './connection.js';
 import { NoDaemon, Refused, type Control } from './control.js';

@@ -3,7 +3,7 @@
  * stable interface (docs/operating/notifications.md).
  */
 
-import type { NotifyEvent, NotifyTopic, Severity } from '../config/model/notify-events.js';
+import type { NotifyEvent, NotifyTopic, Severity } from '../base/model/notify-events.js';
 
 export interface Failover {
   package: string;

@@ -3,7 +3,7 @@
  * as for any other client.
  */
 
-import type { Cluster } from '../config/cluster.js';
+import type { Cluster } from '../base/cluster.js';
 import { COMPANION_SERVICES, type CompanionServiceName } from '../core/reporting/cause.js';
 
 /** The time that the companion process has to clean up after batond disconnects. */

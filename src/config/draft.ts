@@ -1,7 +1,7 @@
 /** Determines how many nodes must be restarted with an edited file before it replaces the active configuration (rule F9). */
 
-import type { ConfigTextId, Draft } from '../core/configured/revision.js';
-import type { Cluster } from './cluster.js';
+import type { Cluster } from '../base/cluster.js';
+import type { ConfigTextId, Draft } from '../base/configured/revision.js';
 
 /** Returns whether no other node has a say, so that the restart of this node activates a file that suits its host. */
 export function isChangedAlone(active: Cluster, edited: Cluster): boolean {

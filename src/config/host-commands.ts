@@ -3,8 +3,8 @@
  * that another node may try, and a monitor exits with 7 if the resource is certainly absent.
  */
 
-import { PACKAGE_ROUTE_PROTOCOL } from '../core/input.js';
-import type { CommandLine, PackageProgram, PackageResource } from './cluster.js';
+import type { CommandLine, PackageProgram, PackageResource } from '../base/cluster.js';
+import { PACKAGE_ROUTE_PROTOCOL } from '../base/configured/routed.js';
 import {
   findRouteDestination,
   parseRoute,

@@ -5,7 +5,7 @@
  */
 
 import type { z } from 'zod';
-import type { Cluster } from './cluster.js';
+import type { Cluster } from '../base/cluster.js';
 import { buildClusterFromParsedFile } from './compose.js';
 import {
   ClusterFileError,

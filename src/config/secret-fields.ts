@@ -4,8 +4,8 @@
  * schema and fails for each key that is missing here.
  */
 
-import type { CheckKey } from '../core/configured/check-kinds.js';
-import type { NotifyDestination } from './model/notification.js';
+import type { CheckKey } from '../base/configured/check-kinds.js';
+import type { NotifyDestination } from '../base/model/notification.js';
 
 export type Secrecy =
   /** No part of the value is secret. */

@@ -3,9 +3,9 @@
  * before another node stops waiting for it, and a NIC must be polled more than once before it is marked down.
  */
 
-import type { Ms } from '../core/base/time.js';
-import { leaseMs, safeWaitForLeaseExpiryMs } from '../core/membership/leases/lease-duration.js';
-import type { Timing } from './cluster.js';
+import type { Timing } from '../base/cluster.js';
+import { leaseMs, safeWaitForLeaseExpiryMs } from '../base/lease-duration.js';
+import type { Ms } from '../base/time.js';
 import { formatConfigDuration } from './values/duration.js';
 
 export type TimingProfile = 'default' | 'fast' | 'calm';

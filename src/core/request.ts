@@ -1,6 +1,6 @@
 /** Defines the requests that an operator can send to a node, and their responses. */
 
-import type { ConfigTextId } from './configured/revision.js';
+import type { ConfigTextId } from '../base/configured/revision.js';
 
 export interface LockParameters {
   owner: string;

@@ -1,7 +1,7 @@
 /** Defines the event log entries and status types that the daemon, the CLI, the web console and the tests share. */
 
-import type { Avoidance } from './base/avoidance.js';
-import type { HeartbeatCable } from './configured/heartbeat-cables.js';
+import type { Avoidance } from '../base/avoidance.js';
+import type { HeartbeatCable } from '../base/configured/heartbeat-cables.js';
 import type { JournalEvent } from './event-catalog.js';
 import type { DrainOutcome } from './io/relay.js';
 import type { BondPortStatus, BondStatus, SharedBond } from './reporting/bond-status.js';
@@ -9,8 +9,8 @@ import type { HealthReason, NicHealth } from './reporting/nic-health.js';
 import type { ReadinessTest } from './wire/health-flags.js';
 
 export type { DownReason, HealthReason, NicHealth, SuspectReason, NicUpCaveat } from './reporting/nic-health.js';
-import type { Ms } from './base/time.js';
-import type { Revision, RevisionOrigin } from './configured/revision.js';
+import type { Revision, RevisionOrigin } from '../base/configured/revision.js';
+import type { Ms } from '../base/time.js';
 import type { ProgramRun, UnlistedAddress } from './input.js';
 import type { LinkDetails, LinkQualityStatus } from './reporting/link-status.js';
 import type { Reason } from './reporting/reason.js';

@@ -14,10 +14,10 @@ import {
   formatTieBreakerFailure,
   type TieBreakerFailure,
 } from '../../drivers/arbiter/tie-breaker/failures.js';
-import type { Arbiter, Cluster } from '../config/cluster.js';
+import type { Arbiter, Cluster } from '../base/cluster.js';
+import type { Ms } from '../base/time.js';
 import { readClusterKeys } from '../config/key.js';
 import type { TieBreakerAddress } from '../config/values/tie-breaker-address.js';
-import type { Ms } from '../core/base/time.js';
 import type { ArbiterRecord } from '../core/membership/arbiter/arbiter-record.js';
 import { ARBITER_WRITE_INTERVAL_MAX_MS } from '../core/membership/arbiter/arbiter.js';
 import { NODE_TIMEOUTS_PER_DISK_REWRITE } from '../core/membership/arbiter/disk-arbiter.js';

@@ -1,9 +1,9 @@
 /** Keeps baton's drop-ins for the network managers up to date, and reports what a standby cannot carry without them. */
 
 import type bunyan from 'bunyan';
-import type { NodeNet } from '../config/cluster.js';
-import { isDeepEqual } from '../core/base/equality.js';
-import type { Ms } from '../core/base/time.js';
+import type { NodeNet } from '../base/cluster.js';
+import { isDeepEqual } from '../base/equality.js';
+import type { Ms } from '../base/time.js';
 import type { CarrierDependence } from '../core/input.js';
 import { readFileOrNull } from '../host/host-files.js';
 import { updateCarrierDropIns } from '../host/network/carrier/drop-ins.js';

@@ -2,8 +2,9 @@
 
 import { readMetadata } from '../../drivers/agent/metadata.js';
 import { runConfiguredCommand } from '../../drivers/agent/run-once.js';
-import type { Cluster, FenceAgent } from '../config/cluster.js';
-import { fenceAgentName, fenceAgentPath, buildFenceAgentRun } from '../core/membership/fencing/fence-agent.js';
+import type { Cluster, FenceAgent } from '../base/cluster.js';
+import { fenceAgentName } from '../base/configured/fence-agents.js';
+import { fenceAgentPath, buildFenceAgentRun } from '../core/membership/fencing/fence-agent.js';
 import { fenceAgentTraits } from '../host/quorum/fence-traits.js';
 
 export interface FenceTestResult {

@@ -1,10 +1,10 @@
 /** Stores the lists in the state directory through which a daemon tells the next one what it has seen of the host. */
 
 import { join } from 'node:path';
+import { isText } from '../base/guards.js';
 import { readRegularFileSync } from '../config/reading/bounded-file.js';
 import { STORED_FORMAT } from '../config/reading/stored-format.js';
 import { replaceFile } from '../config/replace-file.js';
-import { isText } from '../core/base/guards.js';
 import type { KnownDefaultRoute } from '../core/input.js';
 import { assertKnownFormat } from '../host/startup-error.js';
 

@@ -14,7 +14,7 @@ import { monotonicMs } from '../../drivers/linux/runtime/wake-timer.js';
 import { ArmedWatchdogs } from '../../drivers/linux/watchdog/armed-watchdogs.js';
 import { Watchdog } from '../../drivers/linux/watchdog/watchdog.js';
 import { resolveShippedCommand } from '../../drivers/provider/shipped.js';
-import type { Cluster } from '../config/cluster.js';
+import type { Cluster } from '../base/cluster.js';
 import type { JournalEntry } from '../core/status.js';
 import { isSystemdService } from './startup/systemd-notify.js';
 

@@ -1,8 +1,8 @@
 /** Watches the host's firewall for rules that block packets on a primary interface, but not on its standby. */
 
-import type { NodeNet } from '../config/cluster.js';
-import { isDeepEqual } from '../core/base/equality.js';
-import type { Ms } from '../core/base/time.js';
+import type { NodeNet } from '../base/cluster.js';
+import { isDeepEqual } from '../base/equality.js';
+import type { Ms } from '../base/time.js';
 import type { FirewallGap } from '../core/input.js';
 import { describeFirewallRule, findUnpairedRules } from '../host/network/firewall-twins.js';
 import { readLegacyRules, readNftablesRules, type FirewallRule } from '../host/network/firewall.js';

@@ -5,8 +5,8 @@
 
 import { readFileSync } from 'node:fs';
 import { runTool } from '../../drivers/host-tool.js';
-import type { Cluster } from '../config/cluster.js';
-import type { Ms } from '../core/base/time.js';
+import type { Cluster } from '../base/cluster.js';
+import type { Ms } from '../base/time.js';
 import type { HostFinding } from './finding.js';
 
 /** The configuration keys that name a group. */

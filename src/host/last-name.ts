@@ -1,7 +1,7 @@
 /** Remembers the node name of batond's last run, so that a renamed host still starts. A clone has other MAC addresses. */
 
 import { join } from 'node:path';
-import type { ClusterNode } from '../config/cluster.js';
+import type { ClusterNode } from '../base/cluster.js';
 import { STORED_FORMAT } from '../config/reading/stored-format.js';
 import { replaceFileSync } from '../config/replace-file.js';
 import { readFileOrNull } from './host-files.js';

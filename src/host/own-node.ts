@@ -1,7 +1,7 @@
 /** Finds this host among the nodes in the configuration. */
 
 import { hostname } from 'node:os';
-import type { Cluster, ClusterNode } from '../config/cluster.js';
+import type { Cluster, ClusterNode } from '../base/cluster.js';
 import { unknownNameMessage } from '../config/problem.js';
 import { resolvePathOption } from './default-paths.js';
 import { readFileOrNull } from './host-files.js';

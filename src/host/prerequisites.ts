@@ -9,11 +9,11 @@ import { basename, join } from 'node:path';
 import { whyProgramCannotRun } from '../../drivers/agent/expected-refusal.js';
 import { programPathOnThisHost } from '../../drivers/agent/program-path.js';
 import { runCommandInSandbox } from '../../drivers/agent/run-once.js';
-import type { Cluster, Package, PackageProgram } from '../config/cluster.js';
+import type { Cluster, Package, PackageProgram } from '../base/cluster.js';
+import { packagesWithPrograms, programsInStartOrder } from '../base/configured/package-programs.js';
+import type { Ms } from '../base/time.js';
 import { READ_WITHOUT_WAITING, readRegularFile } from '../config/reading/bounded-file.js';
-import type { Ms } from '../core/base/time.js';
 import type { PackagePrerequisites, Input } from '../core/input.js';
-import { packagesWithPrograms, programsInStartOrder } from '../core/placement/programs.js';
 import { checkUserCanRun } from './programs/command-readiness.js';
 import { routeSourcesOf } from './programs/route-sources.js';
 

@@ -8,7 +8,7 @@ import { readNicSysctls } from '../../drivers/linux/host-network/sysctl.js';
 import { AF, openSocket, SOCK, type NativeSocket } from '../../drivers/linux/native/socket.js';
 import { canUseRealTimeScheduling } from '../../drivers/linux/runtime/priority.js';
 import { setSocketBufferSize } from '../../drivers/linux/sockets/socket-buffer.js';
-import type { Cluster, ClusterNode } from '../config/cluster.js';
+import type { Cluster, ClusterNode } from '../base/cluster.js';
 import { TIMING_PROFILES } from '../config/timing.js';
 import { needsSysctls } from '../core/takeover/host/involvement.js';
 import { NIC_SYSCTLS } from '../core/takeover/host/settings.js';

@@ -1,6 +1,6 @@
 /** Builds the stable JSON document of `baton status --json`, the client's `statusDocument` and `GET /status`. Fields may be added, but never renamed or removed. */
 
-import type { Avoidance } from '../core/base/avoidance.js';
+import type { Avoidance } from '../base/avoidance.js';
 import type { DaemonStatus, DiskConfigStatus, WakeUpLatency } from '../core/reporting/daemon-status.js';
 import type {
   ConfigRevisionStatus,

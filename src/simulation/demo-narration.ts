@@ -2,7 +2,7 @@
 
 import type { OwnershipInterval, ClientProbeReport } from '../../drivers/lab.js';
 import { parseFault } from '../../drivers/scenario/scenario.js';
-import type { Ms } from '../core/base/time.js';
+import type { Ms } from '../base/time.js';
 import type { ScenarioLayout } from '../render/charts/site-layout.js';
 import { pluralize } from '../render/text/words.js';
 import { joinWithAnd } from '../render/text/words.js';

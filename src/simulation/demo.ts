@@ -4,7 +4,7 @@
  */
 
 import { describeScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
-import type { Ms } from '../core/base/time.js';
+import type { Ms } from '../base/time.js';
 import type { ScenarioLayout } from '../render/charts/site-layout.js';
 import type { DemoStep } from './demo-narration.js';
 import { withoutStartupDowntime } from './expectations.js';

@@ -1,10 +1,10 @@
 /** Finds the names in a scenario's expectations that do not exist. A check for the absence of such a thing would always pass. */
 
 import type { Expectation, Scenario } from '../../drivers/scenario/scenario.js';
+import { isRecord } from '../base/guards.js';
+import { formatIp, parseIp } from '../base/ip.js';
 import type { ConfigFinding, ConfigKeyPath } from '../config/problem.js';
-import { isRecord } from '../core/base/guards.js';
 import { EVENT_CATALOG } from '../core/event-catalog.js';
-import { formatIp, parseIp } from '../core/wire/ip.js';
 import { CATALOG } from '../render/alarm/catalog.js';
 import { describeUnknownName, whyUnknownInterface } from './known-names.js';
 

@@ -3,8 +3,8 @@
 import { allFloatingAddresses } from '../../drivers/scenario/floating.js';
 import { interfacesOf } from '../../drivers/scenario/implied-vlans.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
+import { macvlanName } from '../base/macvlan.js';
 import { closestMatch, unknownNameMessage } from '../config/problem.js';
-import { macvlanName } from '../core/wire/macvlan.js';
 
 /** The names of these kinds are too many to list. */
 const LISTED_IN: Record<string, string> = {

@@ -5,6 +5,7 @@ import type { z } from 'zod';
 import { withImpliedVlans } from '../../drivers/scenario/implied-vlans.js';
 import { ScenarioError } from '../../drivers/scenario/scenario-error.js';
 import { scenarioSchema, type Scenario } from '../../drivers/scenario/scenario.js';
+import { isRecord } from '../base/guards.js';
 import {
   closestMatch,
   ClusterFileError,
@@ -20,7 +21,6 @@ import { addLineAndColumnToFinding } from '../config/reading/position.js';
 import { readTextFile } from '../config/reading/text-file.js';
 import { YamlDocumentError, parseYamlDocument, type ParsedYaml } from '../config/reading/yaml-reader.js';
 import { shellWord } from '../config/shell-quote.js';
-import { isRecord } from '../core/base/guards.js';
 import { withResolvedFaults } from './fault-names.js';
 import { findIncludedFile, listScenarios, PROSE_KEYS, scenarioDirectory } from './included-scenarios.js';
 import { findScenarioMistakes, findScenarioWarnings } from './mistakes.js';

@@ -6,8 +6,8 @@ import { faultsOf } from '../../drivers/scenario/scenario-faults.js';
 import { splitTrunkNameIntoSwitches } from '../../drivers/scenario/scenario-layout.js';
 import { parseFault, type Fault, type Scenario } from '../../drivers/scenario/scenario.js';
 import { parseNodeCommand } from '../../drivers/scenario/step-command.js';
+import { isRecord } from '../base/guards.js';
 import { unknownNameMessage } from '../config/problem.js';
-import { isRecord } from '../core/base/guards.js';
 import { findUnknownExpectedNames, knownPackages } from './expected-names.js';
 import { describeUnknownName, whyUnknownInterface } from './known-names.js';
 

@@ -7,7 +7,7 @@
  */
 
 import { withinMsOf, type Expectation } from '../../drivers/scenario/scenario.js';
-import type { Ms } from '../core/base/time.js';
+import type { Ms } from '../base/time.js';
 import { checkExpectation, type ExpectationContext, type ExpectationPeriod } from './expectations.js';
 
 /** On the kernel, a busy host can delay a reply at the very moment at which a condition is judged again. */

@@ -7,7 +7,7 @@ import type { OwnershipInterval, ScenarioTestEnvironment, SplitBrainInterval } f
 import { packageAddresses } from '../../drivers/scenario/floating.js';
 import { describeScenarioLayout } from '../../drivers/scenario/scenario-layout.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
-import type { Ms } from '../core/base/time.js';
+import type { Ms } from '../base/time.js';
 import type { JournalEntry } from '../core/status.js';
 import type { ScenarioLayout } from '../render/charts/site-layout.js';
 import type { PackageDowntime } from './downtime/downtime.js';

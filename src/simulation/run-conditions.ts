@@ -4,7 +4,7 @@ import { ownPortsOf } from '../../drivers/scenario/own-ports.js';
 import { allParsedClusters } from '../../drivers/scenario/parsed-cluster.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
 import { withStandIns } from '../../drivers/scenario/stand-ins.js';
-import type { Cluster, CommandLine } from '../config/cluster.js';
+import type { Cluster, CommandLine } from '../base/cluster.js';
 import { privilegedSettings } from '../config/privileged-settings.js';
 import { shellWord } from '../config/shell-quote.js';
 import type { ScenarioBackendName } from './labs.js';

@@ -19,7 +19,7 @@ import {
 } from '../../drivers/scenario/scenario.js';
 import { parseNodeCommand } from '../../drivers/scenario/step-command.js';
 import type { SimulatorLab } from '../../drivers/simulator/lab.js';
-import type { Ms } from '../core/base/time.js';
+import type { Ms } from '../base/time.js';
 import { measureDowntime, totalLength, type PackageDowntime } from './downtime/downtime.js';
 import { lengthOf, type Period } from './downtime/periods.js';
 import { describeDowntimePeriod, formatMilliseconds } from './downtime/wording.js';

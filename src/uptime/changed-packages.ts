@@ -6,8 +6,8 @@
  * other change, such as a new cluster state or a failed interface, may affect all packages.
  */
 
+import type { Ms } from '../base/time.js';
 import type { Action } from '../core/action.js';
-import type { Ms } from '../core/base/time.js';
 import { isEventUsedFor } from '../core/event-catalog.js';
 import type { Input } from '../core/input.js';
 import type { Node } from '../core/node.js';

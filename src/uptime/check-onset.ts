@@ -1,7 +1,7 @@
 /** A health check needs several attempts to change its result, and clients are affected from the first of them. */
 
-import type { Package } from '../config/cluster.js';
-import type { Ms } from '../core/base/time.js';
+import type { Package } from '../base/cluster.js';
+import type { Ms } from '../base/time.js';
 import { reportedCheckOnset } from '../core/health/checks/check-onset.js';
 import type { ReportedCheckOnset } from '../core/health/state.js';
 import type { Node } from '../core/node.js';

@@ -1,6 +1,6 @@
 /** Divides a package's history into intervals in which it was served, down, stopped on purpose, or in an unknown state. */
 
-import type { Ms } from '../core/base/time.js';
+import type { Ms } from '../base/time.js';
 import {
   phaseStartTime,
   isOutagePhase,

@@ -1,6 +1,6 @@
 /** Combines what several nodes recorded about a package into one history, by rules that give each node the same result. */
 
-import type { Ms } from '../core/base/time.js';
+import type { Ms } from '../base/time.js';
 import type { PackageAvailabilityInterval } from './intervals.js';
 
 /** The history of a package as one node saw it. */

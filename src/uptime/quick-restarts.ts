@@ -1,8 +1,8 @@
 /** Finds the restarts of a checked service that are too short to fail its check. They cause no failover, but refuse clients. */
 
+import { findPackage } from '../base/lookup.js';
+import type { Ms } from '../base/time.js';
 import type { Action } from '../core/action.js';
-import { findPackage } from '../core/base/lookup.js';
-import type { Ms } from '../core/base/time.js';
 import type { Input } from '../core/input.js';
 import type { Node } from '../core/node.js';
 import { describeCheck } from '../render/wording/checks.js';

@@ -1,6 +1,6 @@
 /** The result of `baton report`, as `--json` prints it. Times are ISO 8601 strings in UTC. */
 
-import type { Ms } from '../core/base/time.js';
+import type { Ms } from '../base/time.js';
 
 export interface AvailabilityReport {
   format: 1;

@@ -3,7 +3,7 @@
  * as this node knows.
  */
 
-import type { Ms } from '../core/base/time.js';
+import type { Ms } from '../base/time.js';
 import type { JournalEntry } from '../core/status.js';
 
 /**

@@ -1,6 +1,6 @@
 /** Builds the report's text tables, which both the terminal output and the HTML page show. */
 
-import type { Ms } from '../core/base/time.js';
+import type { Ms } from '../base/time.js';
 import { pluralize, formatTimeSpan } from '../render/text/words.js';
 import type { Outage, PackageReport, AvailabilityReport } from './report.js';
 

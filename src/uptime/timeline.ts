@@ -4,7 +4,7 @@
  * that run.
  */
 
-import type { Ms } from '../core/base/time.js';
+import type { Ms } from '../base/time.js';
 import type { JournalLine } from '../core/reporting/daemon-status.js';
 import type { PeerBatchLine, UptimeLogEntry } from './uptime-file.js';
 

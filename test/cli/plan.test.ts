@@ -1,16 +1,16 @@
 /** Plans on a node that was restarted with an edited file, and so runs a configuration that the other nodes do not have. */
 
 import { beforeAll, expect, test } from 'vitest';
+import {
+  initialRevisionRecord,
+  configTextId,
+  type RevisionLogEntry,
+} from '../../src/base/configured/revision-record.js';
 import { earlierRevisions } from '../../src/cli/history.js';
 import { changePlanText } from '../../src/cli/output/plan-text.js';
 import { planConfigChange, whyConfigPlanIsBlocked, type ConfigChangePlan } from '../../src/cli/plan.js';
 import type { Control } from '../../src/client/control.js';
 import { parseClusterFile } from '../../src/config/parse.js';
-import {
-  initialRevisionRecord,
-  configTextId,
-  type RevisionLogEntry,
-} from '../../src/core/configured/revision-record.js';
 import type { MembershipStatus, NodeStatus } from '../../src/core/status.js';
 import { RevisionStore } from '../../src/daemon/revisions/revision-store.js';
 import { noColors } from '../../src/render/text/colors.js';

@@ -1,9 +1,9 @@
 /** Checks how the status, `baton why` and the metrics show a drain, and a package whose moves are not relayed. */
 
 import { expect, test } from 'vitest';
+import type { Cluster } from '../../src/base/cluster.js';
 import { statusText } from '../../src/cli/output/status-text.js';
 import { PACKAGE_METRICS } from '../../src/companion/metrics/package-metrics.js';
-import type { Cluster } from '../../src/config/cluster.js';
 import type { DaemonStatus } from '../../src/core/reporting/daemon-status.js';
 import { buildStatusDocument } from '../../src/render/status-document.js';
 import { packageDetailText } from '../../src/render/text/cluster-text.js';

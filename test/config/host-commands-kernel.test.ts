@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, test } from 'vitest';
 import { kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
-import type { PackageProgram } from '../../src/config/cluster.js';
+import type { PackageProgram } from '../../src/base/cluster.js';
 import { parseCluster } from '../../src/config/parse.js';
 import { checkRouteResources } from '../../src/config/rules/route-rules.js';
 import { commandFor } from '../../src/core/placement/programs.js';

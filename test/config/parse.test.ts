@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
-import type { Cluster } from '../../src/config/cluster.js';
+import type { Cluster } from '../../src/base/cluster.js';
 import { parseCluster, parseClusterFile, readClusterFile } from '../../src/config/parse.js';
 import { ClusterFileError, formatConfigProblem } from '../../src/config/problem.js';
 

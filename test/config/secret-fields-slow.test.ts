@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { redactSecrets, secretsInCommand } from '../../src/base/configured/secret.js';
 import { scanConfigForSecrets } from '../../src/cli/support/file-secrets.js';
 import { parseCluster } from '../../src/config/parse.js';
 import { parseYamlDocument, stringifyYaml } from '../../src/config/reading/yaml-reader.js';
@@ -11,7 +12,6 @@ import {
   type SecrecyRulesByField,
   type SecrecyRule,
 } from '../../src/config/secret-fields.js';
-import { redactSecrets, secretsInCommand } from '../../src/core/configured/secret.js';
 import { TWO_NODE_CONFIG } from './two-nodes.js';
 
 interface Schema {

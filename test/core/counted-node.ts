@@ -1,7 +1,7 @@
 /** Measures the work of the state machine as the number of reads from its state, because timing is unreliable. */
 
+import type { Ms } from '../../src/base/time.js';
 import type { Action } from '../../src/core/action.js';
-import type { Ms } from '../../src/core/base/time.js';
 import type { Input } from '../../src/core/input.js';
 import type { Node, NodeOptions } from '../../src/core/node.js';
 

@@ -5,8 +5,8 @@
 
 import { expect, test, vi } from 'vitest';
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
+import type { Ms } from '../../src/base/time.js';
 import type { Action } from '../../src/core/action.js';
-import type { Ms } from '../../src/core/base/time.js';
 import type { Input } from '../../src/core/input.js';
 import type * as NodeFile from '../../src/core/node.js';
 import type { NodeOptions, NodeState } from '../../src/core/node.js';

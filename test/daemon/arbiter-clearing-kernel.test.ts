@@ -11,7 +11,7 @@ import { ArbiterDiskSet } from '../../drivers/arbiter/disk/disks.js';
 import { deriveDiskKey } from '../../drivers/arbiter/disk/layout.js';
 import { inspectDisk, initializeArbiterDisks, type ArbiterDiskSpec } from '../../drivers/arbiter/disk/preparation.js';
 import { isProgramInPath } from '../../drivers/program.js';
-import type { Cluster } from '../../src/config/cluster.js';
+import type { Cluster } from '../../src/base/cluster.js';
 import { clearArbiter, type ClearArbiterResult } from '../../src/daemon/arbiter-clearing.js';
 import { supportsDirectIo } from '../drivers/arbiter/direct-io.js';
 import { sampleArbiterRecord } from '../drivers/arbiter/sample-record.js';

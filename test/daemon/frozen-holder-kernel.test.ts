@@ -7,7 +7,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { NamespacesLab, kernelLabUnavailableReason } from '../../drivers/namespaces/lab.js';
-import { nextRandom } from '../../src/core/base/random.js';
+import { nextRandom } from '../../src/base/random.js';
 import { parseScenario } from '../../src/simulation/load.js';
 import { printJournalOnFailure } from '../journal-on-failure.js';
 import { repetitions } from '../repetitions.js';

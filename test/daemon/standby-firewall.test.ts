@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
-import type { NodeNet } from '../../src/config/cluster.js';
+import type { NodeNet } from '../../src/base/cluster.js';
 import { watchStandbyFirewall } from '../../src/daemon/standby-firewall.js';
 import type { FirewallRule } from '../../src/host/network/firewall.js';
 

@@ -1,7 +1,7 @@
 /** Generates a history in which an operator has locked idle interfaces, and the interfaces in use then fail. */
 
 import { Random } from '../../drivers/simulator/random.js';
-import type { Ms } from '../../src/core/base/time.js';
+import type { Ms } from '../../src/base/time.js';
 import { chance, pick } from '../../src/simulation/explorer/sampling.js';
 import { nodesOf, VM_TIMING, type Site } from '../matrix/sites.js';
 import { integer } from './generate.js';

@@ -4,7 +4,7 @@
  */
 
 import { Random } from '../../drivers/simulator/random.js';
-import type { Ms } from '../../src/core/base/time.js';
+import type { Ms } from '../../src/base/time.js';
 import { generatePrograms } from '../../src/simulation/explorer/programs.js';
 import { chance, pick, pickWeighted, shuffled } from '../../src/simulation/explorer/sampling.js';
 import { hasTrunk, nodesOf, SWITCHES, VM_TIMING, type NicName, type Site } from '../matrix/sites.js';

@@ -1,6 +1,6 @@
 /** Defines a history, which is a site and the faults that happen there, and writes it as a scenario. */
 
-import type { Ms } from '../../src/core/base/time.js';
+import type { Ms } from '../../src/base/time.js';
 import { scenarioKeysOf, type Site } from '../matrix/sites.js';
 
 export interface TimedFault {

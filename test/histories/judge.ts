@@ -1,6 +1,6 @@
 /** Decides whether one contender serves the clients of a history worse than another, and names the way in which it does. */
 
-import type { Ms } from '../../src/core/base/time.js';
+import type { Ms } from '../../src/base/time.js';
 import { totalLength } from '../../src/simulation/downtime/downtime.js';
 import { clip, lengthOf, uncovered, type Period } from '../../src/simulation/downtime/periods.js';
 import type { Contender } from './contenders.js';

@@ -4,7 +4,7 @@ import type { OwnershipInterval } from '../../drivers/lab.js';
 import { floatingAddresses, packageAddresses } from '../../drivers/scenario/floating.js';
 import type { Scenario } from '../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../drivers/simulator/lab.js';
-import type { Ms } from '../../src/core/base/time.js';
+import type { Ms } from '../../src/base/time.js';
 import { ServiceObservations } from '../../src/simulation/downtime/interruptions.js';
 import { clip, unite, type Period } from '../../src/simulation/downtime/periods.js';
 import { parseScenario } from '../../src/simulation/load.js';

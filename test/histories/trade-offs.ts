@@ -4,8 +4,8 @@
  */
 
 import { PORT_ATTEMPT_EVERY_MS } from '../../drivers/lab.js';
+import type { Ms } from '../../src/base/time.js';
 import { packageVersion } from '../../src/config/version.js';
-import type { Ms } from '../../src/core/base/time.js';
 import { isOlderVersion } from '../../src/host/platform.js';
 import { clip, lengthOf, type Period } from '../../src/simulation/downtime/periods.js';
 import { isGateway, nodesOf, SWITCHES } from '../matrix/sites.js';

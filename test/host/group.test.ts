@@ -1,7 +1,7 @@
 import { chmodSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import type { Cluster } from '../../src/config/cluster.js';
+import type { Cluster } from '../../src/base/cluster.js';
 import { retryGroupLookupUntilFound, lookUpGroupId, checkSocketGroup } from '../../src/host/group.js';
 import { createTempDirectory, removeDirectory } from '../kit/directory.js';
 

@@ -1,8 +1,8 @@
 /** Compares the configuration file with the output of `ip -j -d address show`, with one table row per finding. */
 
 import { describe, expect, test } from 'vitest';
+import { macvlanName } from '../../src/base/macvlan.js';
 import { parseCluster } from '../../src/config/parse.js';
-import { macvlanName } from '../../src/core/wire/macvlan.js';
 import { checkHostInterfaces } from '../../src/host/host-findings.js';
 import { parseHostNics } from '../../src/host/host.js';
 

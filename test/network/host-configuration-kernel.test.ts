@@ -4,7 +4,7 @@
 
 import { existsSync, readFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { REPAIR_BACK_OFF_RESET_MS } from '../../src/core/base/back-off.js';
+import { REPAIR_BACK_OFF_RESET_MS } from '../../src/base/back-off.js';
 import { hasSystemd } from '../daemon/systemd.js';
 import { asRoot } from '../drivers/linux/inside.js';
 import { PRIMARY_NICS, type PrimaryNic, DebianServer } from './server.js';

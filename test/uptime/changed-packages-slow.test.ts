@@ -3,8 +3,8 @@
 import { expect, test } from 'vitest';
 import { parseFault } from '../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../drivers/simulator/lab.js';
+import { memoizeByObject } from '../../src/base/computed-once.js';
 import type { Action } from '../../src/core/action.js';
-import { memoizeByObject } from '../../src/core/base/computed-once.js';
 import type { Node } from '../../src/core/node.js';
 import { ChangedPackageTracker } from '../../src/uptime/changed-packages.js';
 import type { AvailabilityChangeEntry } from '../../src/uptime/service.js';

@@ -14,7 +14,7 @@ import { DaemonProcess } from '../../drivers/namespaces/daemon-process.js';
 import { monotonicMs } from '../../drivers/namespaces/prober.js';
 import { runIpBatch } from '../../drivers/namespaces/shell.js';
 import { duration } from '../../drivers/scenario/scenario.js';
-import { leaseMs } from '../../src/core/membership/leases/lease-duration.js';
+import { leaseMs } from '../../src/base/lease-duration.js';
 import { poll } from '../kit/wait.js';
 import { assertThat, type VmCase, type VmFixture } from './case.js';
 import { GuestDaemon } from './guest-daemon.js';

@@ -6,7 +6,7 @@
 
 import { spawn, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { ArbiterAnswer, DiskRequest } from '../../../src/core/membership/arbiter/arbiter-record.js';
 import { ArbiterDiskHmacKeys } from './disk-keys.js';
 import type { DiskProcessInit, DiskProcessRequest } from './io-process.js';

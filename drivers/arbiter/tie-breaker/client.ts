@@ -4,9 +4,9 @@
  */
 
 import { randomInt } from 'node:crypto';
+import type { Ms } from '../../../src/base/time.js';
 import { deriveTransportKey } from '../../../src/config/tie-breaker-credentials.js';
 import type { TieBreakerAddress } from '../../../src/config/values/tie-breaker-address.js';
-import type { Ms } from '../../../src/core/base/time.js';
 import type {
   ArbiterCompareAndSwapToken,
   ArbiterRecord,

@@ -5,8 +5,8 @@
  */
 
 import { connect, type Socket } from 'node:net';
+import type { Ms } from '../../../src/base/time.js';
 import type { TieBreakerAddress } from '../../../src/config/values/tie-breaker-address.js';
-import type { Ms } from '../../../src/core/base/time.js';
 import { DnsCache } from '../dns-cache.js';
 import { FrameReader } from './protocol.js';
 

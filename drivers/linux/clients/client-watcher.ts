@@ -3,8 +3,8 @@
  * The action itself only records the request, so it adds nothing to a failover. Native threads make the system calls.
  */
 
-import { nextBackOffMs } from '../../../src/core/base/back-off.js';
-import type { Ms } from '../../../src/core/base/time.js';
+import { nextBackOffMs } from '../../../src/base/back-off.js';
+import type { Ms } from '../../../src/base/time.js';
 import {
   EPHEMERAL_PORT_MIN,
   type PortReading,

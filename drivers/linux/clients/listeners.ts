@@ -3,8 +3,8 @@
  * table of TCP connections for this. Unlike `ListenerLookup`, it also finds sockets that are bound to an interface.
  */
 
+import { formatIp } from '../../../src/base/ip.js';
 import type { ServicePort } from '../../../src/core/io/probe-io.js';
-import { formatIp } from '../../../src/core/wire/ip.js';
 import { AF } from '../native/socket.js';
 import { DumpCollector } from '../netlink/dump.js';
 import { writeU32 } from '../netlink/host-order.js';

@@ -1,7 +1,7 @@
 /** Converts between a port of a virtual IP and its key in the sets of `rules.ts`. */
 
+import { formatIp, ipBytes } from '../../../src/base/ip.js';
 import type { ServicePort } from '../../../src/core/io/probe-io.js';
-import { formatIp, ipBytes } from '../../../src/core/wire/ip.js';
 import type { IpFamily } from '../gate/rule-parts.js';
 import { REGISTER_BYTES } from './rules.js';
 

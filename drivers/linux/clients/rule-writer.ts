@@ -3,7 +3,7 @@
  * transactions of its own, so that the gate works whether or not the kernel accepts them.
  */
 
-import { isDeepEqual } from '../../../src/core/base/equality.js';
+import { isDeepEqual } from '../../../src/base/equality.js';
 import { familiesOf, type GateConfigLists } from '../gate/hook-rules.js';
 import { dumpChains, dumpSets } from '../gate/inspection.js';
 import { addressKeys } from '../gate/relay-rules.js';

@@ -21,7 +21,7 @@
  * No traffic can therefore fill a set.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import {
   dynamic,
   equal,

@@ -3,7 +3,7 @@
  * session and thread, so that a lease renewal never waits for it.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { dumpSetElements } from '../gate/inspection.js';
 import { IPV4, IPV6, type IpFamily } from '../gate/rule-parts.js';
 import { INET_GATE_TABLE } from '../gate/rules.js';

@@ -1,6 +1,6 @@
 /** Defines a compact form of a TCP connection's addresses and ports, which can be used as the key of a `Map`. */
 
-import { formatIp, ipBytes } from '../../../src/core/wire/ip.js';
+import { formatIp, ipBytes } from '../../../src/base/ip.js';
 
 /**
  * A string with one character for each byte: local address, remote address, local port and remote port, all in network

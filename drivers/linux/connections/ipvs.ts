@@ -1,7 +1,7 @@
 /** Tells whether IPVS, whose connections have no socket, balances any of the given addresses. */
 
 import { readFileSync } from 'node:fs';
-import { ipBytes } from '../../../src/core/wire/ip.js';
+import { ipBytes } from '../../../src/base/ip.js';
 
 /** The file is missing while the module is not loaded, and reading it loads nothing. */
 function readIpvsTable(): string {

@@ -1,6 +1,6 @@
 /** Remembers the flows that one drain has seen, and turns each listing into the result for the state machine. */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { ConnectionsCounted, DrainAction } from '../../../src/core/io/relay.js';
 import { addressKeyOf } from '../connections/connection-key.js';
 import { localPortIn, remoteAddressIn, type FlowKey } from './drain-flows.js';

@@ -1,8 +1,8 @@
 /** Finds out which addresses serve UDP, and which UDP flows were active before the relay table began to record them. */
 
 import { readdir, readFile, readlink } from 'node:fs/promises';
-import type { Ms } from '../../../src/core/base/time.js';
-import { formatIp } from '../../../src/core/wire/ip.js';
+import { formatIp } from '../../../src/base/ip.js';
+import type { Ms } from '../../../src/base/time.js';
 import { IP_PROTOCOL, scanTrackedFlows } from '../netlink/conntrack.js';
 import { writeU32 } from '../netlink/host-order.js';
 import { toFlowKey, type FlowKey } from './drain-flows.js';

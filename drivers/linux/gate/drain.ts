@@ -5,7 +5,7 @@
  */
 
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { DrainAction } from '../../../src/core/io/relay.js';
 import { addressKeyOf } from '../connections/connection-key.js';
 import { hasIpvsService } from '../connections/ipvs.js';

@@ -10,8 +10,8 @@
  *          ◀─connections-counted─
  */
 
+import type { Ms } from '../../../src/base/time.js';
 import type { Action } from '../../../src/core/action.js';
-import type { Ms } from '../../../src/core/base/time.js';
 import type { Input } from '../../../src/core/input.js';
 import type { DrainAction, RelayInput } from '../../../src/core/io/relay.js';
 import type { NetInterface } from '../../../src/core/takeover/floating/floating-interfaces.js';

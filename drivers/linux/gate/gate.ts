@@ -8,8 +8,8 @@
  *   netlink worker ──real server addresses──▶
  */
 
-import { nextBackOffMs } from '../../../src/core/base/back-off.js';
-import type { Ms } from '../../../src/core/base/time.js';
+import { nextBackOffMs } from '../../../src/base/back-off.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { DrainAction } from '../../../src/core/io/relay.js';
 import type { ClientRulePort } from '../clients/rule-writer.js';
 import { monotonicMs } from '../runtime/wake-timer.js';

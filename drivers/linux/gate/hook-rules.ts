@@ -6,8 +6,8 @@
  * out, and a comparison that the kernel evaluates inline precedes each lookup.
  */
 
-import { isLinkLocal, withoutZone } from '../../../src/core/wire/ip.js';
-import { MACVLAN_PREFIX } from '../../../src/core/wire/macvlan.js';
+import { isLinkLocal, withoutZone } from '../../../src/base/ip.js';
+import { MACVLAN_PREFIX } from '../../../src/base/macvlan.js';
 import { goToCounters } from '../clients/rules.js';
 import { ipTextToBytes } from '../netlink/address-text.js';
 import { NFT_META_KEY, type NftPayloadField } from '../netlink/nftables-expression.js';

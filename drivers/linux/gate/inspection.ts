@@ -1,6 +1,6 @@
 /** Compares the gate's nftables tables in the kernel with their expected contents. */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { belongsToClientRules } from '../clients/rules.js';
 import type { NftablesSession } from '../netlink/nftables-session.js';
 import {

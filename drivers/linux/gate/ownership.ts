@@ -4,7 +4,7 @@
  * transaction deletes the tables and creates them again, with the same addresses and lease.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { randomBytes } from '../native/crypto.js';
 import { encodeNftBatch, NftTransactionError } from '../netlink/batch.js';
 import type { NftablesSession } from '../netlink/nftables-session.js';

@@ -3,7 +3,7 @@
  * so these calls never block.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { AF, openSocket, packetAddress, SO, SOCK, SOL } from '../native/socket.js';
 import { decodeMessages, encodeMessage, NetlinkError, NLM_F_REQUEST } from '../netlink/message.js';
 import {

@@ -11,7 +11,7 @@
  * bytes, and which only a privileged process on this host can set.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { PacketTimeouts } from '../../gate-extension.js';
 import { NFT_META_KEY, NFT_PAYLOAD_BASE } from '../netlink/nftables-expression.js';
 import type { NftChain, NftFamily } from '../netlink/nftables.js';

@@ -1,6 +1,6 @@
 /** Computes the nftables messages that turn one list of relays into another. The functions are pure. */
 
-import { isDeepEqual } from '../../../src/core/base/equality.js';
+import { isDeepEqual } from '../../../src/base/equality.js';
 import { RELAY_LINGER_MS, type GateRelay } from '../../../src/core/io/relay.js';
 import {
   addElements,

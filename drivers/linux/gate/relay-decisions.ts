@@ -11,7 +11,7 @@
  * A rule stops when it cannot add to a full set, so no rule both records a flow and decides about a frame.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { GateRelay } from '../../../src/core/io/relay.js';
 import { NFT_META_KEY } from '../netlink/nftables-expression.js';
 import { ADVERTISEMENT_MARK, ttlMark, writeMac, type RelayMark } from './relay-mark.js';

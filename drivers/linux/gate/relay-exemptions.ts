@@ -13,7 +13,7 @@
  *   failing    source        address and port of each refused or outgoing TCP connection (`drain-progress.ts`)
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { NFT_META_KEY, NFT_PAYLOAD_BASE } from '../netlink/nftables-expression.js';
 import type { NftChain, NftSet } from '../netlink/nftables.js';
 import {

@@ -3,7 +3,7 @@
  * order to change them. It shares the netlink session of `GateTableWriter`, so calls to the two must not overlap.
  */
 
-import { isDeepEqual } from '../../../src/core/base/equality.js';
+import { isDeepEqual } from '../../../src/base/equality.js';
 import type { GateRelay } from '../../../src/core/io/relay.js';
 import { encodeNftBatch } from '../netlink/batch.js';
 import type { NftablesSession } from '../netlink/nftables-session.js';

@@ -4,7 +4,7 @@
  * afterward, so the cost does not depend on the number of addresses.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { randomBytes } from '../native/crypto.js';
 import { encodeNftBatch, type NftBatch } from '../netlink/batch.js';
 import { addElements, deleteElements, flushSet, type NftMessage, type NftSetElement } from '../netlink/nftables.js';

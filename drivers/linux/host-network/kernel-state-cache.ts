@@ -6,12 +6,12 @@
  *   notifications ──▶ stale marks ──flush──▶ dumps ──▶ observations that differ from the last reported ones
  */
 
-import { isDeepEqual } from '../../../src/core/base/equality.js';
+import { isDeepEqual } from '../../../src/base/equality.js';
+import { isLinkLocal } from '../../../src/base/ip.js';
+import { isMacvlanName } from '../../../src/base/macvlan.js';
 import type { Address, NicObservation, Route, UnlistedAddress } from '../../../src/core/input.js';
 import { hidesAdvertisedGateway } from '../../../src/core/io/advertised-gateway.js';
 import { DAEMON_ROUTES_PER_LENGTH } from '../../../src/core/takeover/nic-config/routing-daemons.js';
-import { isLinkLocal } from '../../../src/core/wire/ip.js';
-import { isMacvlanName } from '../../../src/core/wire/macvlan.js';
 import { decodeAddress, RTM_DELADDR, RTM_NEWADDR } from '../netlink/address.js';
 import { bridgeMessageIfindex, dumpBridgeVlans, type BridgeVlanRange } from '../netlink/bridge-vlans.js';
 import { readU32 } from '../netlink/host-order.js';

@@ -4,8 +4,8 @@
  * otherwise send clients to a node that still drops their packets.
  */
 
+import type { Ms } from '../../../src/base/time.js';
 import type { KernelNetworkChange } from '../../../src/core/action.js';
-import type { Ms } from '../../../src/core/base/time.js';
 import { hasLocalRoute } from '../netlink/route-lookup.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
 import type { KernelStepContext } from './step.js';

@@ -3,10 +3,10 @@
  * killed.
  */
 
+import { MACVLAN_ALIAS_PREFIX } from '../../../src/base/macvlan.js';
 import type { KernelNetworkChange } from '../../../src/core/action.js';
 import type { Address } from '../../../src/core/input.js';
 import { parseMac } from '../../../src/core/wire/mac.js';
-import { MACVLAN_ALIAS_PREFIX } from '../../../src/core/wire/macvlan.js';
 import { encodeAddress, RTM_DELADDR, RTM_NEWADDR } from '../netlink/address.js';
 import { encodeMacChange, RTM_DELLINK, RTM_NEWLINK, type Link } from '../netlink/link.js';
 import { encodeAdminState, encodeAlias, encodeLinkDeletion, encodeMacvlan } from '../netlink/macvlan.js';

@@ -4,11 +4,11 @@
  * worker's periodic poll. The kernel therefore discards a flood of LLDP frames once the socket's small buffer is full.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import { isMacvlanName } from '../../../src/base/macvlan.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { DeviceReading, LinkReading, LinksReadInput } from '../../../src/core/io/link-reading.js';
 import { ETHERTYPE_LLDP, NEAREST_BRIDGE_MAC } from '../../../src/core/wire/lldp.js';
 import { MAC_LENGTH, writeMac } from '../../../src/core/wire/mac.js';
-import { isMacvlanName } from '../../../src/core/wire/macvlan.js';
 import type { LinkTable } from '../host-network/link-table.js';
 import { decodeStats, encodeStatsRequest, RTM_GETSTATS, type LinkCounters } from '../netlink/link-stats.js';
 import { decodeLink, RTM_DELLINK, RTM_NEWLINK, type Link } from '../netlink/link.js';

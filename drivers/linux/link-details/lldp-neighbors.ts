@@ -3,8 +3,8 @@
  * several, because many unmanaged switches forward LLDP.
  */
 
-import { isDeepEqual } from '../../../src/core/base/equality.js';
-import type { Ms } from '../../../src/core/base/time.js';
+import { isDeepEqual } from '../../../src/base/equality.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { SwitchPort } from '../../../src/core/reporting/link-status.js';
 import { decodeLldp } from '../../../src/core/wire/lldp.js';
 

@@ -8,7 +8,7 @@
  */
 
 import { constants, endianness } from 'node:os';
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { nativeAddon } from './addon.js';
 
 export interface NativeSocket {

@@ -1,6 +1,6 @@
 /** The TypeScript interface of `timer.c`: a timerfd that libuv polls, and that can watch files for changes. */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { nativeAddon } from './addon.js';
 
 export interface NativeTimer {

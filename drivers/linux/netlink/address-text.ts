@@ -1,6 +1,6 @@
 /** Converts addresses between the kernel's bytes and canonical text: dotted quad for IPv4, and RFC 5952 for IPv6. */
 
-import { formatIp, parseIp } from '../../../src/core/wire/ip.js';
+import { formatIp, parseIp } from '../../../src/base/ip.js';
 
 /** Formats 4 or 16 bytes as a canonical IP address. Returns null for any other length. */
 export function ipBytesToText(bytes: Uint8Array): string | null {

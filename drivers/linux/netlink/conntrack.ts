@@ -5,7 +5,7 @@
  */
 
 import { readFileSync } from 'node:fs';
-import { formatIp, ipBytes, ipFamily } from '../../../src/core/wire/ip.js';
+import { formatIp, ipBytes, ipFamily } from '../../../src/base/ip.js';
 import { localAddressKey, type ConnectionKey } from '../connections/connection-key.js';
 import { AF } from '../native/socket.js';
 import { readU16, readU32 } from './host-order.js';

@@ -1,6 +1,6 @@
 /** Collects the kernel's replies to one netlink dump request. */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
 import {
   decodeNetlinkError,

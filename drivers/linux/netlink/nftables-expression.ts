@@ -4,7 +4,7 @@
  * include/uapi/linux/netfilter/nf_tables.h.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { writeU32 } from './host-order.js';
 import {
   readStringAttribute,

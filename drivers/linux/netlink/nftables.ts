@@ -3,7 +3,7 @@
  * rtnetlink, numbers are in network byte order. See the kernel's include/uapi/linux/netfilter/{nf_tables,nfnetlink}.h.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import {
   readStringAttribute,
   attribute,

@@ -1,6 +1,6 @@
 /** Asks the kernel's routing tables where addresses are. */
 
-import { ipBytes } from '../../../src/core/wire/ip.js';
+import { ipBytes } from '../../../src/base/ip.js';
 import { AF } from '../native/socket.js';
 import {
   attribute,

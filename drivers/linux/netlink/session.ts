@@ -4,7 +4,7 @@
  * another task holds the rtnl lock.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { AF, ERRNO, netlinkAddress, openSocket, SOCK, SOL, type NativeSocket } from '../native/socket.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
 import { ReceiveBatch } from '../sockets/receive-batch.js';

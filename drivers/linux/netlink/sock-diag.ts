@@ -3,7 +3,7 @@
  * its whole table of connections for each listing. The caller's event loop only decodes the replies, 64 KiB at a time.
  */
 
-import { formatIp, ipBytes } from '../../../src/core/wire/ip.js';
+import { formatIp, ipBytes } from '../../../src/base/ip.js';
 import { KEY_BYTES, type ConnectionKey } from '../connections/connection-key.js';
 import { AF } from '../native/socket.js';
 import { readU16, readU32, writeU16, writeU32 } from './host-order.js';

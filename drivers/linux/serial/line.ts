@@ -5,8 +5,8 @@
  */
 
 import { closeSync, readSync, writeSync } from 'node:fs';
-import { nextBackOffMs } from '../../../src/core/base/back-off.js';
-import type { Ms } from '../../../src/core/base/time.js';
+import { nextBackOffMs } from '../../../src/base/back-off.js';
+import type { Ms } from '../../../src/base/time.js';
 import { discardSerialOutput, unwatchSerialLine, watchSerialLine, type DescriptorWatch } from '../native/line.js';
 import { SerialDeviceError, openSerialDevice } from './device.js';
 import type { SerialLineConfig, SerialThreadEvent } from './serial-port.js';

@@ -5,7 +5,7 @@
  * A socket is never bound again, because the kernel would block the engine for that. It is closed on the thread pool instead.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { NicObservation } from '../../../src/core/input.js';
 import type { PortFrameInput } from '../../../src/core/io/bond-io.js';
 import { ETHERTYPE_MEMBER_POLL } from '../../../src/core/wire/ethernet.js';

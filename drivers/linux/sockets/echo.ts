@@ -6,8 +6,8 @@
  * crashes the process at the first reply when it is used from the engine thread.
  */
 
+import { ipBytes, parseIp } from '../../../src/base/ip.js';
 import { checksum } from '../../../src/core/wire/checksum.js';
-import { ipBytes, parseIp } from '../../../src/core/wire/ip.js';
 import type { NicRegistry } from '../interfaces/nics.js';
 import { AF, assembleBpf, internetAddress, openSocket, SO, SOCK, SOL, type NativeSocket } from '../native/socket.js';
 import { ReceiveBatch } from './receive-batch.js';

@@ -1,7 +1,7 @@
 /** Builds the socket filters of `FrameReceiver`, with which the kernel discards frames before they wake the daemon. */
 
+import { ipBytes, ipFamily } from '../../../src/base/ip.js';
 import type { RequestFilter } from '../../../src/core/takeover/announce/request-filter.js';
-import { ipBytes, ipFamily } from '../../../src/core/wire/ip.js';
 import { numberAt } from '../../../src/core/wire/octet.js';
 import type { BpfInstruction } from '../native/socket.js';
 

@@ -3,7 +3,7 @@
  * with it afterward. The sockets exist only during a test, because the kernel runs their filters on all IP traffic.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { ETHERNET_HEADER_LENGTH } from '../../../src/core/wire/ethernet.js';
 import { PATH_TEST_HEAD_BYTES, PATH_TEST_IP } from '../../../src/core/wire/path-test.js';
 import type { NicRegistry } from '../interfaces/nics.js';

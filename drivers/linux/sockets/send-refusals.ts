@@ -1,7 +1,7 @@
 /** Tracks the addresses to which the host's firewall keeps refusing heartbeats. */
 
-import type { Ms } from '../../../src/core/base/time.js';
-import { formatIp } from '../../../src/core/wire/ip.js';
+import { formatIp } from '../../../src/base/ip.js';
+import type { Ms } from '../../../src/base/time.js';
 
 /** A firewall that is being reloaded refuses packets for a shorter time. */
 export const REFUSAL_PERSISTS_MS: Ms = 3000;

@@ -4,7 +4,7 @@
  */
 
 import { join } from 'node:path';
-import type { Cluster } from '../../../src/config/cluster.js';
+import type { Cluster } from '../../../src/base/cluster.js';
 import { readRegularFileSync } from '../../../src/config/reading/bounded-file.js';
 import { STORED_FORMAT, whyFormatIsUnknown } from '../../../src/config/reading/stored-format.js';
 import { replaceFileSync } from '../../../src/config/replace-file.js';

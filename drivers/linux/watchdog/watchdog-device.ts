@@ -4,7 +4,7 @@
  */
 
 import { closeSync, constants, openSync, writeSync } from 'node:fs';
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { setWatchdogTimeout, watchdogSupport } from '../native/syscalls.js';
 import { monotonicMs } from '../runtime/wake-timer.js';
 import type { ArmedWatchdogs, WatchdogSettings } from './armed-watchdogs.js';

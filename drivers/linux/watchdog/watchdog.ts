@@ -1,7 +1,7 @@
 /** Performs the watchdog actions on the configured device, and on those that an earlier daemon has left armed. */
 
+import type { Ms } from '../../../src/base/time.js';
 import type { WatchdogAction } from '../../../src/core/action.js';
-import type { Ms } from '../../../src/core/base/time.js';
 import type { ArmedWatchdogs, WatchdogSettings } from './armed-watchdogs.js';
 import { WatchdogDevice } from './watchdog-device.js';
 

@@ -3,7 +3,7 @@
  * until it is answered or times out.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type {
   ArbiterAnswer,
   ArbiterRequest,

@@ -3,7 +3,7 @@
  * is accessed over the network. Its data survives a restart of its process.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type {
   ArbiterRegisterResponse,
   ArbiterRecord,

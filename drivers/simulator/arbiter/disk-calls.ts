@@ -4,7 +4,7 @@
  * the daemon.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type {
   ArbiterAnswer,
   ArbiterRequest,

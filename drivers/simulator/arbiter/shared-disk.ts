@@ -4,7 +4,7 @@
  * all of them.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type {
   ArbiterFailureReason,
   ArbiterDiskBlock,

@@ -4,9 +4,9 @@
  * scenario asks for it.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import { ipFamily } from '../../../src/base/ip.js';
+import type { Ms } from '../../../src/base/time.js';
 import { RELAY_LINGER_MS } from '../../../src/core/io/relay.js';
-import { ipFamily } from '../../../src/core/wire/ip.js';
 import type { Host } from '../host/host.js';
 import type { Random } from '../random.js';
 import type { Packet, Segment } from '../wire.js';

@@ -3,12 +3,12 @@
  * records address announcements.
  */
 
-import type { Package } from '../../../src/config/cluster.js';
-import { backOffDelayMs } from '../../../src/core/base/back-off.js';
-import type { Ms } from '../../../src/core/base/time.js';
+import { backOffDelayMs } from '../../../src/base/back-off.js';
+import type { Package } from '../../../src/base/cluster.js';
+import { ipFamily } from '../../../src/base/ip.js';
+import type { Ms } from '../../../src/base/time.js';
 import { decodeArp, isGratuitousArp } from '../../../src/core/wire/arp.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP } from '../../../src/core/wire/ethernet.js';
-import { ipFamily } from '../../../src/core/wire/ip.js';
 import { decodeNdp } from '../../../src/core/wire/ndp.js';
 import type { ObservedAnnouncement, ClientProbeReport, TcpConnectionReport } from '../../lab.js';
 import { Host } from '../host/host.js';

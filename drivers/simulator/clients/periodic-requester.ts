@@ -4,7 +4,7 @@
  * traced.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { Timer } from '../clock.js';
 import type { Random } from '../random.js';
 import type { PacketTrace, SimulationEnvironment } from '../wire.js';

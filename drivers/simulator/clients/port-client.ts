@@ -1,9 +1,9 @@
 /** Simulates the requests that a client sends to the ports of the addresses that it pings. */
 
-import type { Package } from '../../../src/config/cluster.js';
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Package } from '../../../src/base/cluster.js';
+import { ipFamily, isLinkLocal } from '../../../src/base/ip.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { ServicePort } from '../../../src/core/io/probe-io.js';
-import { ipFamily, isLinkLocal } from '../../../src/core/wire/ip.js';
 import { PORT_ATTEMPT_EVERY_MS, type PortAttemptReport } from '../../lab.js';
 import type { Host } from '../host/host.js';
 import type { Packet, ServiceAnswer } from '../wire.js';

@@ -1,11 +1,11 @@
 /** Determines the addresses and ports at which the simulated clients use a package. */
 
-import type { CheckTarget, Package } from '../../../src/config/cluster.js';
-import { endpointOfCheck, loopbackAddresses } from '../../../src/config/model/check-endpoint.js';
-import { memoizeByObject } from '../../../src/core/base/computed-once.js';
-import { destinationOfCheck } from '../../../src/core/configured/check-kinds.js';
+import type { CheckTarget, Package } from '../../../src/base/cluster.js';
+import { memoizeByObject } from '../../../src/base/computed-once.js';
+import { destinationOfCheck } from '../../../src/base/configured/check-kinds.js';
+import { isLinkLocal } from '../../../src/base/ip.js';
+import { endpointOfCheck, loopbackAddresses } from '../../../src/base/model/check-endpoint.js';
 import type { ServicePort } from '../../../src/core/io/probe-io.js';
-import { isLinkLocal } from '../../../src/core/wire/ip.js';
 
 export type ClientPort = Omit<ServicePort, 'address'>;
 

@@ -1,6 +1,6 @@
 /** Performs the actions on the ports of a simulated bond. */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { BondAction, PortFrameInput } from '../../../src/core/io/bond-io.js';
 import { ETHERTYPE_MEMBER_POLL, ETHERTYPE_POLL, readEtherType } from '../../../src/core/wire/ethernet.js';
 import { decodeEchoFrame } from '../../../src/core/wire/icmp-echo.js';

@@ -4,7 +4,7 @@
  */
 
 import { stringify } from 'yaml';
-import type { Cluster } from '../../../src/config/cluster.js';
+import type { Cluster } from '../../../src/base/cluster.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import { ClusterFileError } from '../../../src/config/problem.js';
 import { getNamedConfig } from '../../scenario/floating.js';

@@ -3,10 +3,7 @@
  * state directory.
  */
 
-import { computeConfigChange, whyChangeIsRefused } from '../../../src/config/change.js';
-import type { Cluster } from '../../../src/config/cluster.js';
-import { describeDraft, isChangedAlone } from '../../../src/config/draft.js';
-import { ClusterFileError } from '../../../src/config/problem.js';
+import type { Cluster } from '../../../src/base/cluster.js';
 import {
   shouldOverwriteConfigFile,
   classifyConfigFileOnDisk,
@@ -15,8 +12,11 @@ import {
   selectStartupConfig,
   withRunningConfig,
   type RevisionRecord,
-} from '../../../src/core/configured/revision-record.js';
-import type { ConfigReadResult, Draft, RunningConfig, ConfigTextId } from '../../../src/core/configured/revision.js';
+} from '../../../src/base/configured/revision-record.js';
+import type { ConfigReadResult, Draft, RunningConfig, ConfigTextId } from '../../../src/base/configured/revision.js';
+import { computeConfigChange, whyChangeIsRefused } from '../../../src/config/change.js';
+import { describeDraft, isChangedAlone } from '../../../src/config/draft.js';
+import { ClusterFileError } from '../../../src/config/problem.js';
 import type { SimulatedStateDisk } from '../host/disk.js';
 import type { Host } from '../host/host.js';
 import type { ScenarioConfigFiles } from './cluster-files.js';

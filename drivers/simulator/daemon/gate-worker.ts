@@ -5,12 +5,12 @@
  * packets (rule G9), which can wait in a queue just as long.
  */
 
-import type { Timing } from '../../../src/config/cluster.js';
+import type { Timing } from '../../../src/base/cluster.js';
+import { leaseMs } from '../../../src/base/lease-duration.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { Action } from '../../../src/core/action.js';
-import type { Ms } from '../../../src/core/base/time.js';
 import type { GateOutcome, Input } from '../../../src/core/input.js';
 import type { DrainAction, RelayInput } from '../../../src/core/io/relay.js';
-import { leaseMs } from '../../../src/core/membership/leases/lease-duration.js';
 import {
   chooseTimeout,
   hasOrdinaryLease,

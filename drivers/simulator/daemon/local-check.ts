@@ -1,6 +1,6 @@
 /** Runs a health check against a simulated host's own services. A service that is off has crashed. */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { CheckFailure } from '../../../src/core/input.js';
 import { SERVICE_WATCH_MS, type AgentChannelInput, type RunHealthCheckAction } from '../../agent/agent-port.js';
 import type { Host } from '../host/host.js';

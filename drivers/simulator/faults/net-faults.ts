@@ -3,8 +3,8 @@
  * of the arbiter or the serial line.
  */
 
+import { ipFamily } from '../../../src/base/ip.js';
 import { gratuitousArpReply, gratuitousArpRequest } from '../../../src/core/wire/arp.js';
-import { ipFamily } from '../../../src/core/wire/ip.js';
 import { unsolicitedAdvertisement } from '../../../src/core/wire/ndp.js';
 import { isDiskOnlyFault, type ArbiterFault, type SerialFault } from '../../scenario/scenario.js';
 import type { Arbiter } from '../arbiter/arbiter.js';

@@ -1,6 +1,6 @@
 /** Injects faults into a node: its daemon, power, disk, clock or kernel tables. */
 
-import { ipFamily } from '../../../src/core/wire/ip.js';
+import { ipFamily } from '../../../src/base/ip.js';
 import { isRouteTo } from '../../route-text.js';
 import type { Fault } from '../../scenario/scenario.js';
 import type { Daemon } from '../daemon/daemon.js';

@@ -3,7 +3,7 @@
  * shared disks.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { Scenario } from '../../scenario/scenario.js';
 import type { Daemon } from '../daemon/daemon.js';
 import { powerOff } from '../host/power.js';

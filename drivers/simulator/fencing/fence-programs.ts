@@ -3,7 +3,7 @@
  * last two arguments are the action and the node, as for the commands in `fenceAgents`.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { AgentOutcome } from '../../../src/core/input.js';
 import type { AgentExitedInput, AgentChannel, FenceAgentAction, RunFenceAgentAction } from '../../agent/agent-port.js';
 import type { FenceFault } from '../../scenario/scenario.js';

@@ -4,9 +4,9 @@
  * carrier at startup.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import { isLinkLocal } from '../../../src/base/ip.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { Address, Route } from '../../../src/core/input.js';
-import { isLinkLocal } from '../../../src/core/wire/ip.js';
 import { addAddress, deleteAddress } from '../kernel/addresses.js';
 import { IFA_F, type Nic } from '../kernel/nic.js';
 import type { Host } from './host.js';

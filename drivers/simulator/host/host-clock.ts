@@ -1,6 +1,6 @@
 /** Simulates the clock of one host, which may drift. The host's daemon and its kernel timeouts use this clock. */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { Clock } from '../clock.js';
 
 export class HostClock {

@@ -3,10 +3,10 @@
  * its addresses on any NIC (the weak end system model of RFC 1122 section 3.3.4.2).
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import { multicastMacAddress, ipFamily, samePrefix, isLinkLocal } from '../../../src/base/ip.js';
+import type { Ms } from '../../../src/base/time.js';
 import { ETHERTYPE_IPV4, ETHERTYPE_IPV6, ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
 import { decodeEchoFrame, encodeEchoFrame } from '../../../src/core/wire/icmp-echo.js';
-import { multicastMacAddress, ipFamily, samePrefix, isLinkLocal } from '../../../src/core/wire/ip.js';
 import { readSenderAddress } from '../../../src/core/wire/sender-address.js';
 import { setNicAdminDown, setNicAdminUp } from '../kernel/addresses.js';
 import { SimulatedFirewallGate } from '../kernel/gate.js';

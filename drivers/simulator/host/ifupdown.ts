@@ -3,9 +3,9 @@
  * between their steps, and `ifup` gives up if one of its addresses is already on the interface.
  */
 
-import type { NodeNet } from '../../../src/config/cluster.js';
-import type { Ms } from '../../../src/core/base/time.js';
-import { isLinkLocal } from '../../../src/core/wire/ip.js';
+import type { NodeNet } from '../../../src/base/cluster.js';
+import { isLinkLocal } from '../../../src/base/ip.js';
+import type { Ms } from '../../../src/base/time.js';
 import { addAddress, deleteAddress, setNicAdminDown, setNicAdminUp } from '../kernel/addresses.js';
 import { IFA_F, type Nic } from '../kernel/nic.js';
 import type { HealFault } from '../wire.js';

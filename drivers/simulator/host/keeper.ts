@@ -5,9 +5,9 @@
  * undoes.
  */
 
-import type { PackageProgram } from '../../../src/config/cluster.js';
+import type { PackageProgram } from '../../../src/base/cluster.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { KeeperAction, RunProgramAction } from '../../../src/core/action.js';
-import type { Ms } from '../../../src/core/base/time.js';
 import type { KeeperInput, ProgramRun } from '../../../src/core/input.js';
 import { OCF_EXIT_CODE } from '../../../src/core/placement/ocf.js';
 import { programTimeoutMs } from '../../../src/core/placement/programs.js';

@@ -1,6 +1,6 @@
 /** Powers a simulated node off and on. */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { Daemon } from '../daemon/daemon.js';
 import type { HealFault } from '../wire.js';
 

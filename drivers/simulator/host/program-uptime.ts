@@ -1,6 +1,6 @@
 /** Records when the programs of a simulated host were up, which is from the end of their start until their process is gone. */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { ProgramRun } from '../../../src/core/input.js';
 import type { ProgramInterval } from '../../lab.js';
 import type { Clock } from '../clock.js';

@@ -3,8 +3,8 @@
  * a single one.
  */
 
-import type { CheckTarget } from '../../../src/config/cluster.js';
-import type { Ms } from '../../../src/core/base/time.js';
+import type { CheckTarget } from '../../../src/base/cluster.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { Nic } from '../kernel/nic.js';
 import type { ServiceAnswer } from '../wire.js';
 

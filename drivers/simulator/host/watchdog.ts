@@ -3,7 +3,7 @@
  * keepalive.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { Clock } from '../clock.js';
 
 export class SimulatedWatchdog {

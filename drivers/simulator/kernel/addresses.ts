@@ -3,9 +3,9 @@
  * net/ipv6/addrconf.c).
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import { samePrefix, isLinkLocal } from '../../../src/base/ip.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { Address } from '../../../src/core/input.js';
-import { samePrefix, isLinkLocal } from '../../../src/core/wire/ip.js';
 import type { HostClock } from '../host/host-clock.js';
 import type { Random } from '../random.js';
 import type { SimulationEnvironment } from '../wire.js';

@@ -1,7 +1,7 @@
 /** Counts what clients get from each port of a host's virtual IPs, as `drivers/linux/clients` does with nftables. */
 
-import type { Package } from '../../../src/config/cluster.js';
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Package } from '../../../src/base/cluster.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { PortReading, ProbeAction, ProbeInput, ServicePort } from '../../../src/core/io/probe-io.js';
 import { packagesByAddress, serviceOnPort } from '../clients/service-ports.js';
 import type { Host } from '../host/host.js';

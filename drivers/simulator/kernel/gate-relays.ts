@@ -3,7 +3,7 @@
  * the lease. The gate consults it only while the lease is valid.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { RELAY_LINGER_MS, type GateRelay } from '../../../src/core/io/relay.js';
 import type { Frame, Packet } from '../wire.js';
 

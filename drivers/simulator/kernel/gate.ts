@@ -4,10 +4,10 @@
  * passes.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import { formatIp, readIpv4 } from '../../../src/base/ip.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { GateRelay } from '../../../src/core/io/relay.js';
 import { ETHERTYPE_ARP, ETHERTYPE_IPV6, ETHERNET_HEADER_LENGTH } from '../../../src/core/wire/ethernet.js';
-import { formatIp, readIpv4 } from '../../../src/core/wire/ip.js';
 import type { Timer } from '../clock.js';
 import type { HostClock } from '../host/host-clock.js';
 import type { Random } from '../random.js';

@@ -4,7 +4,7 @@
  * With LACP, a hash chooses among the ports that have a carrier.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { LagPort } from '../../../src/core/input.js';
 import { gratuitousArpRequest } from '../../../src/core/wire/arp.js';
 import { unsolicitedAdvertisement } from '../../../src/core/wire/ndp.js';

@@ -3,7 +3,8 @@
  * and address resolution. It covers both ARP (net/ipv4/arp.c) and IPv6 neighbor discovery (net/ipv6/ndisc.c).
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import { ipFamily, UNSPECIFIED_V4, UNSPECIFIED_V6 } from '../../../src/base/ip.js';
+import type { Ms } from '../../../src/base/time.js';
 import {
   arpProbe,
   arpReply,
@@ -13,7 +14,6 @@ import {
   type ArpPacket,
 } from '../../../src/core/wire/arp.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../../src/core/wire/ethernet.js';
-import { ipFamily, UNSPECIFIED_V4, UNSPECIFIED_V6 } from '../../../src/core/wire/ip.js';
 import { MAC_ZERO, writeMac } from '../../../src/core/wire/mac.js';
 import {
   decodeNdp,

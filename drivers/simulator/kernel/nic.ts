@@ -3,7 +3,7 @@
  * the change after a delay.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { Address, LagPort } from '../../../src/core/input.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../../src/core/wire/ethernet.js';
 import { isMulticastMac, readMac } from '../../../src/core/wire/mac.js';

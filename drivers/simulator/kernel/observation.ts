@@ -1,8 +1,8 @@
 /** Describes a NIC of a simulated host as rtnetlink and procfs would show it. */
 
+import { ipFamily } from '../../../src/base/ip.js';
 import type { Address, NicObservation, Route } from '../../../src/core/input.js';
 import { OBSERVED_SYSCTLS } from '../../../src/core/takeover/host/settings.js';
-import { ipFamily } from '../../../src/core/wire/ip.js';
 import type { Host } from '../host/host.js';
 import { remainingValidLifetimeSeconds } from './addresses.js';
 import { Macvlan } from './macvlan.js';

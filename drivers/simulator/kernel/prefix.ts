@@ -1,6 +1,6 @@
 /** Handles IP prefixes in the canonical text form that routes and addresses use. */
 
-import { formatIp, ipBytes, ipFamily, samePrefix } from '../../../src/core/wire/ip.js';
+import { formatIp, ipBytes, ipFamily, samePrefix } from '../../../src/base/ip.js';
 
 export interface IpPrefix {
   family: 4 | 6;

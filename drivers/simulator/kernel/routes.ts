@@ -3,8 +3,8 @@
  * which routes are removed with a NIC or an address.
  */
 
+import { isLinkLocal } from '../../../src/base/ip.js';
 import type { NextHop, Route } from '../../../src/core/input.js';
-import { isLinkLocal } from '../../../src/core/wire/ip.js';
 import type { Nic } from './nic.js';
 import { prefixContains, networkPrefix, parseNetwork } from './prefix.js';
 

@@ -4,8 +4,8 @@
  * It ignores random loss.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
-import { ipFamily } from '../../../src/core/wire/ip.js';
+import { ipFamily } from '../../../src/base/ip.js';
+import type { Ms } from '../../../src/base/time.js';
 import { PeriodicRequester } from '../clients/periodic-requester.js';
 import type { Timer } from '../clock.js';
 import type { Host } from '../host/host.js';

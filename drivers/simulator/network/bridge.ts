@@ -3,7 +3,7 @@
  * arrives on another port, the port loses its carrier, or the entry ages out. Each VLAN has its own entries.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
 import { isMulticastMac } from '../../../src/core/wire/mac.js';
 import { ETCD_PORT } from '../arbiter/arbiter.js';

@@ -3,7 +3,7 @@
  * and delay frames at random.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_POLL } from '../../../src/core/wire/ethernet.js';
 import { POLL_LENGTH_MAX } from '../../../src/core/wire/poll.js';
 import { SMALL_FRAME_MAX_BYTES } from '../../scenario/fault.js';

@@ -3,8 +3,8 @@
  * into them.
  */
 
-import type { Cluster, Package } from '../../../src/config/cluster.js';
-import { arbiterHosts } from '../../../src/core/configured/arbiter-location.js';
+import type { Cluster, Package } from '../../../src/base/cluster.js';
+import { arbiterHosts } from '../../../src/base/configured/arbiter-location.js';
 import { floatingAddressIds } from '../../../src/core/takeover/floating/floating-address.js';
 import { usesGate } from '../../../src/core/takeover/floating/gate-request.js';
 import { parseRoute } from '../../route-text.js';

@@ -1,6 +1,6 @@
 /** Tracks the NIC from which each MAC address is sent. */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { MacLocationInterval } from '../../lab.js';
 import type { SimulationEnvironment } from '../wire.js';
 

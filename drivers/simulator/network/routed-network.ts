@@ -1,7 +1,7 @@
 /** Builds the router of a topology, with a BGP session for each node that is connected to it. */
 
-import type { Cluster, NodeNet } from '../../../src/config/cluster.js';
-import { ipFamily } from '../../../src/core/wire/ip.js';
+import type { Cluster, NodeNet } from '../../../src/base/cluster.js';
+import { ipFamily } from '../../../src/base/ip.js';
 import { parseRoute } from '../../route-text.js';
 import type { Scenario } from '../../scenario/scenario.js';
 import { CLIENT_NIC } from '../clients/client.js';

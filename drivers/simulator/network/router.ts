@@ -3,7 +3,7 @@
  * IP to the node that a provider has assigned it to, or else to the node with the best BGP route.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { Host } from '../host/host.js';
 import type { Nic } from '../kernel/nic.js';
 import { HOPS_MAX, type Frame, type HealFault } from '../wire.js';

@@ -3,7 +3,7 @@
  * framing as on a real line. The line can be cut or noisy, and an adapter can be unplugged.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { Input } from '../../../src/core/input.js';
 import { encodeSerialFrame, SerialReader } from '../../../src/core/wire/serial.js';
 import type { Host } from '../host/host.js';

@@ -3,7 +3,7 @@
  * provider's API through the router, and keeps trying while the node cannot reach it.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { AgentOutcome } from '../../../src/core/input.js';
 import type { AgentChannel, AgentExitedInput, FenceAgentAction, RunFenceAgentAction } from '../../agent/agent-port.js';
 import type { Host } from '../host/host.js';

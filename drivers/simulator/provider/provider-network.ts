@@ -1,6 +1,6 @@
 /** Connects the simulated provider to the network, and tracks the provider addresses that are on no node's NIC. */
 
-import type { Cluster } from '../../../src/config/cluster.js';
+import type { Cluster } from '../../../src/base/cluster.js';
 import type { Node } from '../../../src/core/node.js';
 import { floatingAddressStrings } from '../../../src/core/takeover/floating/floating-address.js';
 import { providerTargets } from '../../../src/core/takeover/provider/state.js';

@@ -3,7 +3,7 @@
  * effect later, whatever has happened to the node that sent it.
  */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { RATE_LIMITED_EXIT_CODE } from '../../../src/core/io/provider-command.js';
 import type { ProviderFault } from '../../scenario/scenario.js';
 import type { Random } from '../random.js';

@@ -1,9 +1,9 @@
 import { Flags } from '@oclif/core';
+import { splitHostAndPort } from '../../base/model/web-console.js';
 import { listensOnLoopback, consoleUrls } from '../../companion/console/address.js';
 import type { AccessLevel } from '../../companion/console/protocol.js';
 import { deriveConsoleToken } from '../../companion/console/token.js';
 import { readClusterKeys } from '../../config/key.js';
-import { splitHostAndPort } from '../../config/model/web-console.js';
 import { readClusterFile } from '../../config/parse.js';
 import { BatonCommand, CommandFailure } from '../command.js';
 

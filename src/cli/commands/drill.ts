@@ -1,5 +1,7 @@
 import { resolve } from 'node:path';
 import { Args, Flags, type Interfaces } from '@oclif/core';
+import type { Cluster, Package } from '../../base/cluster.js';
+import { DRILL_STAY_DEFAULT_MS } from '../../base/model/drill-plan.js';
 import { NoDaemon, type Control } from '../../client/control.js';
 import { createPreDrillCopier } from '../../companion/copy/before-drill.js';
 import { DrillCalendar } from '../../companion/drill/calendar.js';
@@ -7,8 +9,6 @@ import { createDrillEnvironment } from '../../companion/drill/drill-environment.
 import { LiveFailoverDrill, drillDowntimeLimit, type DrillResult } from '../../companion/drill/drill.js';
 import { withDrillSchedule } from '../../companion/drill/plan-text.js';
 import { formatDrillResult } from '../../companion/drill/result-text.js';
-import type { Cluster, Package } from '../../config/cluster.js';
-import { DRILL_STAY_DEFAULT_MS } from '../../config/model/drill-plan.js';
 import { parseClusterFile } from '../../config/parse.js';
 import { unknownNameMessage } from '../../config/problem.js';
 import { escapeControlCharacters } from '../../config/reading/characters.js';

@@ -1,15 +1,15 @@
 import { dirname, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { Args, Errors, Flags, type Interfaces } from '@oclif/core';
+import type { Cluster } from '../../base/cluster.js';
+import { isLinkLocal } from '../../base/ip.js';
 import { runBatonCommand } from '../../companion/console/child-command.js';
-import type { Cluster } from '../../config/cluster.js';
 import { writeNewKeyFile } from '../../config/key.js';
 import { parseCluster, readClusterText } from '../../config/parse.js';
 import { replaceFileSync } from '../../config/replace-file.js';
 import { warnAboutArpInspection } from '../../config/rules/warnings.js';
 import { isHostPrefix, subnetCidr } from '../../config/values/address.js';
 import { hasStandby } from '../../core/takeover/host/involvement.js';
-import { isLinkLocal } from '../../core/wire/ip.js';
 import { listDefaultGateways, type DefaultGateway } from '../../host/host.js';
 import { findPauseCause } from '../../host/pause-cause.js';
 import { joinWithAnd } from '../../render/text/words.js';

@@ -1,8 +1,8 @@
 import { existsSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { Flags } from '@oclif/core';
+import { configuredArbiter } from '../../base/model/arbiter.js';
 import { addRotationKey, dropOldKey, keyId, readClusterKeys, writeNewKeyFile } from '../../config/key.js';
-import { configuredArbiter } from '../../config/model/arbiter.js';
 import { readClusterFile } from '../../config/parse.js';
 import { shellWord } from '../../config/shell-quote.js';
 import { JOIN_COMMAND } from '../../config/tie-breaker-credentials.js';

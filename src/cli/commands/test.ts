@@ -1,7 +1,7 @@
 import { Flags } from '@oclif/core';
+import type { Cluster } from '../../base/cluster.js';
 import { NoDaemon, type Control } from '../../client/control.js';
 import { measureConnectivity } from '../../client/full-polling.js';
-import type { Cluster } from '../../config/cluster.js';
 import { unknownNameMessage } from '../../config/problem.js';
 import type { HeartbeatPathStatus } from '../../core/status.js';
 import { testFencing, type FenceTestResult } from '../../daemon/fence-test.js';

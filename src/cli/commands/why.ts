@@ -1,6 +1,6 @@
 import { Args, Flags } from '@oclif/core';
+import type { Avoidance } from '../../base/avoidance.js';
 import { unknownNameMessage } from '../../config/problem.js';
-import type { Avoidance } from '../../core/base/avoidance.js';
 import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import type { DecisionExplanation, PackageStatus } from '../../core/status.js';
 import { isDecisionShown, statesItsCause } from '../../render/events/decision.js';

@@ -4,10 +4,10 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isMacvlanName } from '../../base/macvlan.js';
 import type { NodeStatus } from '../../core/status.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { addressIdOn } from '../../core/takeover/floating/floating-interfaces.js';
-import { isMacvlanName } from '../../core/wire/macvlan.js';
 import { whileHandingBack } from '../../daemon/hooks/keepalived-handover.js';
 import { type HostNic, listHostNics } from '../../host/host.js';
 import { keepalivedConfigHas, longestTimeToMasterMs } from '../../host/keepalived-processes.js';

@@ -1,8 +1,8 @@
 /** Defines the options, the numbered steps and the access to batond that both directions of a cutover use. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Cluster, ClusterNode } from '../../base/cluster.js';
 import { Control, NoDaemon, Unresponsive } from '../../client/control.js';
-import type { Cluster, ClusterNode } from '../../config/cluster.js';
 import type { OperatorRequest } from '../../core/request.js';
 import type { NodeStatus } from '../../core/status.js';
 import { isHandBackLock } from './locks.js';

@@ -4,10 +4,10 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isMacvlanName } from '../../base/macvlan.js';
 import { routeOfResource } from '../../config/host-commands.js';
 import type { NodeStatus } from '../../core/status.js';
 import { findFloatingAddress, floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
-import { isMacvlanName } from '../../core/wire/macvlan.js';
 import { type HostAddress, type HostNic, listHostNics } from '../../host/host.js';
 import { formatHostAddress } from '../../host/network/address-removal.js';
 import { RELEASED_LIFETIME_S, virtualIpsAddedOutsideBaton } from '../../host/network/inherited-addresses.js';

@@ -1,7 +1,7 @@
 /** Ends, disables and starts keepalived for a cutover. */
 
 import { existsSync } from 'node:fs';
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { parseAddress } from '../../config/values/address.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import {

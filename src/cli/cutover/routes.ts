@@ -1,8 +1,8 @@
 /** Replaces keepalived's routes with those of the packages. They would otherwise stay behind when a package moves. */
 
+import { PACKAGE_ROUTE_PROTOCOL } from '../../base/configured/routed.js';
 import { IPV6_DEFAULT_METRIC } from '../../config/host-commands.js';
 import { parseRoute } from '../../config/values/route.js';
-import { PACKAGE_ROUTE_PROTOCOL } from '../../core/input.js';
 import { succeeds } from './system.js';
 
 const RTPROT_KEEPALIVED = 18;

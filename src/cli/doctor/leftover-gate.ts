@@ -1,8 +1,8 @@
 /** Diagnoses the gate that a stopped batond has left, for `baton doctor` and `baton status`. */
 
-import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import type { Cluster, ClusterNode } from '../../base/cluster.js';
+import { withZone } from '../../base/ip.js';
 import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
-import { withZone } from '../../core/wire/ip.js';
 import { readFileOrStoredCluster } from '../../daemon/revisions/active-cluster.js';
 import { listHostNics, type HostNic } from '../../host/host.js';
 import { listKeepalivedProcesses, runsVrrp } from '../../host/keepalived-processes.js';

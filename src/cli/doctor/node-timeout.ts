@@ -1,11 +1,11 @@
 /** Recommends a `nodeTimeout` from the scheduling delays and heartbeat gaps that batond has seen since it started. */
 
-import type { Timing } from '../../config/cluster.js';
+import type { Timing } from '../../base/cluster.js';
+import { tolerantNodeTimeoutMs } from '../../base/lease-duration.js';
+import type { Ms } from '../../base/time.js';
 import { findTimingViolations, TIMING_PROFILES } from '../../config/timing.js';
 import { DAY_MS, formatConfigDuration } from '../../config/values/duration.js';
-import type { Ms } from '../../core/base/time.js';
 import { longestPauseMs } from '../../core/health/heartbeats/peer.js';
-import { tolerantNodeTimeoutMs } from '../../core/membership/leases/lease-duration.js';
 import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';

@@ -4,7 +4,7 @@
  */
 
 import ping from 'ping';
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { prefixContains } from '../../config/values/address.js';
 import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import { listHostNics } from '../../host/host.js';

@@ -1,6 +1,6 @@
 /** Points out the client networks on which a split would need an operator, because they have no ping target. */
 
-import { clientNetsByPackage } from '../../core/configured/client-nets.js';
+import { clientNetsByPackage } from '../../base/configured/client-nets.js';
 import { bridgedNetConfig, bridgedNetName } from '../../core/health/poller/bridged.js';
 import type { Diagnosis } from './diagnosis.js';
 import type { HostFacts } from './host-facts.js';

@@ -3,7 +3,7 @@
  * itself.
  */
 
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/ignored-peers.js';
 import { ARBITER_VOTER_NAME } from '../../core/membership/replication/cluster-state.js';
 import type { MembershipStatus, NodeStatus } from '../../core/status.js';

@@ -1,7 +1,7 @@
 /** Sends echo requests with the ping program, for hosts or users without raw sockets. */
 
 import ping from 'ping';
-import { ipFamily } from '../../core/wire/ip.js';
+import { ipFamily } from '../../base/ip.js';
 import { ECHO_INTERVAL_MS, ECHO_TIMEOUT_MS, type Pinger, type EchoReplies, type EchoRequests } from './pinger.js';
 
 /** The size of the IP and ICMP headers, which ping does not include in its packet size. */

@@ -3,9 +3,9 @@
  * other nodes on every network.
  */
 
-import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
+import type { Cluster, ClusterNode, NodeNet } from '../../base/cluster.js';
+import { pingTargetsOf } from '../../base/configured/routed.js';
 import { unknownNameMessage } from '../../config/problem.js';
-import { pingTargetsOf } from '../../core/configured/routed.js';
 import type { HostNic } from '../../host/host.js';
 import { splitNodeAndNic } from '../../render/text/subject.js';
 import { EXIT, CommandFailure } from '../command.js';

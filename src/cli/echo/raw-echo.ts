@@ -8,9 +8,9 @@ import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type Raw from 'raw-socket';
 import type { Socket } from 'raw-socket';
-import type { Ms } from '../../core/base/time.js';
+import { ipFamily } from '../../base/ip.js';
+import type { Ms } from '../../base/time.js';
 import { checksum } from '../../core/wire/checksum.js';
-import { ipFamily } from '../../core/wire/ip.js';
 import { ECHO_INTERVAL_MS, ECHO_TIMEOUT_MS, type Pinger, type EchoReplies, type EchoRequests } from './pinger.js';
 
 const FAMILIES = {

@@ -1,6 +1,6 @@
 /** Formats an audit as JUnit XML, with one test case for each fault. One more appears if the audit fails for another reason. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { noColors } from '../../render/text/colors.js';
 import type { JudgedAudit } from '../../simulation/what-if/acceptance/verdict.js';
 import { auditText, verdictText } from './audit-text.js';

@@ -1,9 +1,9 @@
 /** Formats the results of file replication for the terminal. */
 
+import type { CopyJob } from '../../base/model/copy-job.js';
 import type { CopyOptions } from '../../companion/copy/delivery.js';
 import { copyOutcomeSentence } from '../../companion/copy/results.js';
 import { isCopyProblem, type FileDifference, type CopyOutcome, type CopyTask } from '../../companion/copy/task.js';
-import type { CopyJob } from '../../config/model/copy-job.js';
 import { escapeControlCharacters } from '../../config/reading/characters.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
 import type { Colorizer } from '../../render/text/colors.js';

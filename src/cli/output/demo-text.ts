@@ -1,6 +1,6 @@
 /** The output of `baton demo`: an introduction, a few sentences for each step, and the summary. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { ScenarioLayout } from '../../render/charts/site-layout.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { formatTable, type TableColumn } from '../../render/text/table.js';

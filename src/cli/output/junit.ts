@@ -1,7 +1,7 @@
 /** Formats test results as JUnit XML for CI servers. */
 
 import XMLBuilder from 'fast-xml-builder';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 
 export interface TestSuite {
   name: string;

@@ -1,5 +1,6 @@
 /** Formats the output of `baton links --history`. */
 
+import type { Ms } from '../../base/time.js';
 import {
   DAY_MS,
   HOUR_MS,
@@ -10,7 +11,6 @@ import {
   type LinkHistory,
   type LinkHistoryPoint,
 } from '../../client/link-history.js';
-import type { Ms } from '../../core/base/time.js';
 import { isTargetPath } from '../../render/measured-paths.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { formatLatency, formatLoss } from '../../render/text/link-words.js';

@@ -1,6 +1,6 @@
 /** Formats the duration of an outage. Durations below ten seconds are shown in milliseconds. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { formatTimeSpan } from '../../render/text/words.js';
 
 export function formatOutageDuration({ ms }: { ms: Ms }): string {

@@ -1,11 +1,11 @@
 /** The summary with which `baton init` and `baton join` end: what protects the virtual IPs, what does not, and the next step. */
 
-import type { Cluster, Package } from '../../config/cluster.js';
-import { configuredArbiter } from '../../config/model/arbiter.js';
+import type { Cluster, Package } from '../../base/cluster.js';
+import { keepsServingWithoutTarget } from '../../base/configured/target-loss.js';
+import { configuredArbiter } from '../../base/model/arbiter.js';
 import { warnChecksOfOneNode } from '../../config/rules/check-rules.js';
 import { shellWord } from '../../config/shell-quote.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
-import { keepsServingWithoutTarget } from '../../core/configured/target-loss.js';
 import type { NodeStatus } from '../../core/status.js';
 import { joinWithAnd } from '../../render/text/words.js';
 import { wrapWords } from '../../render/text/wrap.js';

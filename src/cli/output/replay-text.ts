@@ -1,6 +1,6 @@
 /** Formats the timeline and the result of a replay. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { eventSentence } from '../../render/events/sentence.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { describeEventLogEntry } from '../../simulation/expectations.js';

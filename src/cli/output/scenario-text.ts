@@ -1,6 +1,6 @@
 /** Formats the timeline of a scenario run, its verdict, and the summary of several runs. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { eventSentence } from '../../render/events/sentence.js';
 import type { Colorizer } from '../../render/text/colors.js';
 import { formatTable } from '../../render/text/table.js';

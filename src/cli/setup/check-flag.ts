@@ -2,12 +2,12 @@
 
 import { lookup } from 'node:dns/promises';
 import { basename } from 'node:path';
-import type { Cluster } from '../../config/cluster.js';
-import { endpointOfCheck, loopbackAddresses } from '../../config/model/check-endpoint.js';
-import { mentionInCheck } from '../../config/model/node-mention.js';
+import type { Cluster } from '../../base/cluster.js';
+import { CHECK_KEYS } from '../../base/configured/check-kinds.js';
+import { endpointOfCheck, loopbackAddresses } from '../../base/model/check-endpoint.js';
+import { mentionInCheck } from '../../config/node-mention.js';
 import { shellQuote } from '../../config/shell-quote.js';
 import { findProgram, splitCommandLine } from '../../config/values/command-line.js';
-import { CHECK_KEYS } from '../../core/configured/check-kinds.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { listHostNics } from '../../host/host.js';
 import { CommandFailure, EXIT } from '../command.js';

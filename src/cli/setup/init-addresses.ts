@@ -1,9 +1,9 @@
 /** Parses the virtual IPs and the routers that `baton init` is given, and finds their networks. The functions are pure. */
 
 import { isIP } from 'node:net';
-import type { IpPrefix } from '../../config/cluster.js';
+import type { IpPrefix } from '../../base/cluster.js';
+import { isLinkLocal } from '../../base/ip.js';
 import { isHostPrefix, parsePrefix } from '../../config/values/address.js';
-import { isLinkLocal } from '../../core/wire/ip.js';
 import type { DefaultGateway } from '../../host/host.js';
 import { CommandFailure, EXIT } from '../command.js';
 import { isUsableTarget, subnetHolds, type DiscoveredNet } from './survey.js';

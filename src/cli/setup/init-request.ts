@@ -1,6 +1,6 @@
 /** Describes a request to `baton init`, and compares it with an existing file. The functions are pure. */
 
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { routeOfResource } from '../../config/host-commands.js';
 import type { CheckSetting } from './check-flag.js';
 import { defaultRouteVia, type GivenAddress } from './init-addresses.js';

@@ -1,11 +1,11 @@
 /** The notes that `baton init --monitor` and `baton join` print about a link monitor. The functions are pure. */
 
-import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import type { Cluster, ClusterNode } from '../../base/cluster.js';
+import { isRoutedNet } from '../../base/configured/routed.js';
 import { warnUnsupportedSizes } from '../../config/rules/size-limits.js';
 import { checkFailureDetectable } from '../../config/rules/warnings.js';
 import { TIMING_PROFILES } from '../../config/timing.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
-import { isRoutedNet } from '../../core/configured/routed.js';
 import { hasStandby } from '../../core/takeover/host/involvement.js';
 import type { PauseCause } from '../../host/pause-cause.js';
 import { joinWithAnd } from '../../render/text/words.js';

@@ -1,7 +1,7 @@
 /** Finds the lines that turn a link monitor into the cluster that `baton init ADDRESS` would create. The functions are pure. */
 
 import { isDeepStrictEqual } from 'node:util';
-import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import type { Cluster, ClusterNode } from '../../base/cluster.js';
 import { ConfigEditor } from '../../config/editor.js';
 import { parseCluster, parseClusterFile } from '../../config/parse.js';
 import { CommandFailure } from '../command.js';

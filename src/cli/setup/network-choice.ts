@@ -1,6 +1,6 @@
 /** Chooses the networks of this host that a generated file describes. The functions are pure. */
 
-import type { IpPrefix } from '../../config/cluster.js';
+import type { IpPrefix } from '../../base/cluster.js';
 import type { HostNic } from '../../host/host.js';
 import { CommandFailure, EXIT } from '../command.js';
 import { subnetHolds, whyNicIsUnusable, type DiscoveredNet, type HostNetworkSurvey } from './survey.js';

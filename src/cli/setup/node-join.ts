@@ -1,7 +1,7 @@
 /** The last part of `baton join` on a new node: it starts batond, and has the running cluster add the node. */
 
-import type { Cluster } from '../../config/cluster.js';
-import { configuredArbiter } from '../../config/model/arbiter.js';
+import type { Cluster } from '../../base/cluster.js';
+import { configuredArbiter } from '../../base/model/arbiter.js';
 import { DEFAULT_PATHS } from '../../host/default-paths.js';
 import { allHostFindings } from '../../host/host-check-result.js';
 import { checkHost } from '../../host/host-check.js';

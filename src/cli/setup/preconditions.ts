@@ -1,6 +1,6 @@
 /** The checks that `baton init` and `baton join` make before they start batond. Each throws `CommandFailure`. */
 
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { shellWord } from '../../config/shell-quote.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { holdsClusterState } from '../../daemon/revisions/stored-config.js';

@@ -1,6 +1,6 @@
 /** Waits until a new node has settled, and collects the facts about what protects its virtual IPs. */
 
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
 import { listHostNics } from '../../host/host.js';
 import { CommandFailure } from '../command.js';

@@ -1,10 +1,10 @@
 /** Lets a host join a link monitor from another subnet, with `baton join --routed`. The functions are pure. */
 
-import type { Cluster, Net, NodeNet } from '../../config/cluster.js';
+import type { Cluster, Net, NodeNet } from '../../base/cluster.js';
+import { pingTargetsOf } from '../../base/configured/routed.js';
 import { ConfigEditor } from '../../config/editor.js';
 import { parseCluster } from '../../config/parse.js';
 import { subnetCidr } from '../../config/values/address.js';
-import { pingTargetsOf } from '../../core/configured/routed.js';
 import { joinWithAnd } from '../../render/text/words.js';
 import { CommandFailure, EXIT } from '../command.js';
 import { addNodeToConfig, type ConfigDraft } from './draft.js';

@@ -2,9 +2,9 @@
 
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
+import { configuredArbiter } from '../../base/model/arbiter.js';
 import { ownAddresses } from '../../config/draft.js';
-import { configuredArbiter } from '../../config/model/arbiter.js';
 import { readClusterText } from '../../config/parse.js';
 import { readRegularFileSync } from '../../config/reading/bounded-file.js';
 import { decodeTextFile } from '../../config/reading/text-file.js';

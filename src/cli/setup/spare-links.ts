@@ -1,6 +1,6 @@
 /** Points out the redundancy that the servers have, but that the file does not use. The functions are pure. */
 
-import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import type { Cluster, ClusterNode } from '../../base/cluster.js';
 import type { HostNic } from '../../host/host.js';
 import { formatPrefix } from './network-choice.js';
 import { isSpareNic, subnetHolds, surveyHostNetworks } from './survey.js';

@@ -1,6 +1,7 @@
 /** Works out a node's configuration with a tie-breaker as its arbiter, for the commands that `baton join` runs there. */
 
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
+import { nodeWithAddress } from '../../base/configured/arbiter-location.js';
 import { ConfigEditor } from '../../config/editor.js';
 import { parseCluster, readClusterFile } from '../../config/parse.js';
 import { readRegularFileSync } from '../../config/reading/bounded-file.js';
@@ -12,7 +13,6 @@ import {
   TIE_BREAKER_ADDRESS_FORMAT,
   type TieBreakerAddress,
 } from '../../config/values/tie-breaker-address.js';
-import { nodeWithAddress } from '../../core/configured/arbiter-location.js';
 import { CommandFailure, EXIT } from '../command.js';
 import { setTieBreakerInConfig } from './draft.js';
 

@@ -1,6 +1,6 @@
 /** The last step of `baton join` on the tie-breaker's host, which now votes as a node (rule V1). */
 
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { ConfigEditor } from '../../config/editor.js';
 import { decodeTextFile } from '../../config/reading/text-file.js';
 import { ARBITER_VOTER_NAME } from '../../core/membership/replication/cluster-state.js';

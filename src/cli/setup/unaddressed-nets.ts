@@ -1,6 +1,6 @@
 /** Finds a joining host's interfaces on the networks where no node has an address, and which no subnet therefore identifies. */
 
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { floatingAddressStrings, floatingNets } from '../../core/takeover/floating/floating-address.js';
 import { listHostNics } from '../../host/host.js';
 import { findAddressOwner } from '../../host/network/address-probe.js';

@@ -1,7 +1,7 @@
 /** Splits a mistyped command line into words and flags, and composes the line that the user probably meant. */
 
 import type { Command } from '@oclif/core';
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { shellWord } from '../../config/shell-quote.js';
 import { splitNodeAndNic } from '../../render/text/subject.js';
 

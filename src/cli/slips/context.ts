@@ -1,7 +1,7 @@
 /** Finds out which names the cluster has, so that the answer to a slip can use them. */
 
+import type { Cluster } from '../../base/cluster.js';
 import { Control } from '../../client/control.js';
-import type { Cluster } from '../../config/cluster.js';
 import { parseCluster, readClusterFile } from '../../config/parse.js';
 import { resolvePathFlags } from '../output/path-flags.js';
 import type { CommandDefinition, SlipContext } from './command-line.js';

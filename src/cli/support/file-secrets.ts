@@ -3,12 +3,12 @@
  * print its password, and an error message may quote it.
  */
 
+import { secretValues, secretsInArgument } from '../../base/configured/secret.js';
 import { parseCluster } from '../../config/parse.js';
 import { ClusterFileError, type LocatedConfigProblem } from '../../config/problem.js';
 import { YamlDocumentError, parseConfigYaml } from '../../config/reading/yaml-reader.js';
 import { textWithoutSecrets } from '../../config/redaction/redacted-config.js';
 import { findUrlTokens } from '../../config/redaction/secrets.js';
-import { secretValues, secretsInArgument } from '../../core/configured/secret.js';
 
 export interface ConfigSecretScan {
   /** The paths of the key file and the log, if they can be determined. */

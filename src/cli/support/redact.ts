@@ -1,7 +1,7 @@
 /** Removes secrets from any text: both the known ones and anything that looks like one. Valid JSON stays valid. */
 
 import { escape, unescape } from 'node:querystring';
-import { REDACTED_PLACEHOLDER } from '../../core/configured/secret.js';
+import { REDACTED_PLACEHOLDER } from '../../base/configured/secret.js';
 
 /**
  * These values reveal nothing and would match on every line. For example, `use_password: true` has a secret-like name

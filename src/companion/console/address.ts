@@ -1,7 +1,7 @@
 /** Computes the URLs of the web console. */
 
-import type { Cluster } from '../../config/cluster.js';
-import { splitHostAndPort, type WebConsoleConfig } from '../../config/model/web-console.js';
+import type { Cluster } from '../../base/cluster.js';
+import { splitHostAndPort, type WebConsoleConfig } from '../../base/model/web-console.js';
 
 export function listensOnLoopback({ listen }: WebConsoleConfig): boolean {
   return /^(?:127\.[\d.]+|::1|localhost)$/.test(splitHostAndPort(listen).host);

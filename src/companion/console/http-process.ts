@@ -3,7 +3,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
-import { splitHostAndPort, type WebConsoleConfig } from '../../config/model/web-console.js';
+import { splitHostAndPort, type WebConsoleConfig } from '../../base/model/web-console.js';
 import { packageRoot } from '../../config/version.js';
 import { startConfinedServer } from '../../host/confined-server.js';
 import type { CompanionContext } from '../service.js';

@@ -3,7 +3,7 @@
  * read-only and carries no commands.
  */
 
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { readClusterKeys } from '../../config/key.js';
 import { eventTraits } from '../../core/event-catalog.js';
 import type { NodeStatus } from '../../core/status.js';

@@ -3,8 +3,8 @@
  * most recent failover is found in the event log. Planned moves and failbacks do not count.
  */
 
-import type { Cluster } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Cluster } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { Attachment } from '../../core/reporting/link-status.js';
 import { causeTraits } from '../../core/reporting/placement-causes.js';

@@ -4,7 +4,7 @@
  */
 
 import { createHmac, timingSafeEqual } from 'node:crypto';
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { readClusterKeys } from '../../config/key.js';
 import type { AccessLevel } from './protocol.js';
 

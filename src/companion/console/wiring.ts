@@ -1,7 +1,7 @@
 /** Arranges what batond knows about the switches and paths, so that the diagram and the matrix can draw it. */
 
+import type { Cluster } from '../../base/cluster.js';
 import { nicsByNetwork } from '../../client/full-polling.js';
-import type { Cluster } from '../../config/cluster.js';
 import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 import type { Attachment } from '../../core/reporting/link-status.js';
 import type { NodeStatus } from '../../core/status.js';

@@ -3,7 +3,7 @@
  * files, and its changes would conflict with the active node's files.
  */
 
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { runCopyWorker } from './launch.js';
 import { copyOutcomeSentence } from './results.js';
 import { errorMessage, type CopyTask } from './task.js';

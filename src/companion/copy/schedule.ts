@@ -1,7 +1,7 @@
 /** Decides when a copy job is due on the active node. */
 
-import type { CopyJob } from '../../config/model/copy-job.js';
-import type { Ms } from '../../core/base/time.js';
+import type { CopyJob } from '../../base/model/copy-job.js';
+import type { Ms } from '../../base/time.js';
 
 /** The delay before a retry after a run that did not reach all nodes. */
 const RETRY_DELAY_MS: Ms = 60_000;

@@ -6,7 +6,7 @@
 import { rmSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { DRILL_STAY_DEFAULT_MS } from '../../config/model/drill-plan.js';
+import { DRILL_STAY_DEFAULT_MS } from '../../base/model/drill-plan.js';
 import type { NodeStatus } from '../../core/status.js';
 import { isNodeOnline } from '../../render/alarm/heard.js';
 import type { CompanionService } from '../service.js';

@@ -2,8 +2,8 @@
 
 import { createHash } from 'node:crypto';
 import { join, resolve } from 'node:path';
-import type { Cluster } from '../../config/cluster.js';
-import type { CopyJob } from '../../config/model/copy-job.js';
+import type { Cluster } from '../../base/cluster.js';
+import type { CopyJob } from '../../base/model/copy-job.js';
 import { isPathWithin, nodeAddressOnNet } from '../../config/rules/copy-rules.js';
 
 export interface CopyTarget {

@@ -3,9 +3,9 @@
  * without communicating, and a restart shifts nothing. Times are in milliseconds since 1970.
  */
 
-import type { Cluster } from '../../config/cluster.js';
-import type { DrillPlan } from '../../config/model/drill-plan.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Cluster } from '../../base/cluster.js';
+import type { DrillPlan } from '../../base/model/drill-plan.js';
+import type { Ms } from '../../base/time.js';
 
 const HOUR_MS: Ms = 3_600_000;
 /** In every time zone, each hour starts at a multiple of a quarter hour. */

@@ -1,9 +1,9 @@
 /** Everything that a drill needs from the node on which it runs. batond provides it, and in tests the simulator does. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Cluster } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import type { Control } from '../../client/control.js';
-import type { Cluster } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
 import type { JournalLine, CompanionEvent } from '../../core/reporting/daemon-status.js';
 import type { OperatorAnswer, OperatorRequest } from '../../core/request.js';
 import type { NodeStatus } from '../../core/status.js';

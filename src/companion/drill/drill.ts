@@ -4,10 +4,11 @@
  * drill is interrupted.
  */
 
-import type { Package } from '../../config/cluster.js';
+import type { Package } from '../../base/cluster.js';
+import { programsInStartOrder } from '../../base/configured/package-programs.js';
+import type { Ms } from '../../base/time.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
-import type { Ms } from '../../core/base/time.js';
-import { programsInStartOrder, programTimeoutMs } from '../../core/placement/programs.js';
+import { programTimeoutMs } from '../../core/placement/programs.js';
 import {
   alarmsBlockingDrill,
   drillBlockers,

@@ -3,7 +3,7 @@
  * `service` entries.
  */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import { phaseStartTime, isOutagePhase, isAvailabilityChangeEntry, roundToTenthMs } from '../../uptime/service.js';
 import { nodeRunningPackage, findPackageStatus } from './blockers.js';

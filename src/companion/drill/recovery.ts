@@ -5,7 +5,7 @@
  * successfully.
  */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { causeTraits } from '../../core/reporting/placement-causes.js';
 import type { PackageStatus } from '../../core/status.js';
 import { findPackageStatus } from './blockers.js';

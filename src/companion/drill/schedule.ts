@@ -6,8 +6,8 @@
  * condition, regardless of restarts and of where the package ends up.
  */
 
-import type { Cluster, Package } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Cluster, Package } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import { isAvailabilityChangeEntry } from '../../uptime/service.js';
 import { splitIntoDaemonRuns } from '../../uptime/timeline.js';

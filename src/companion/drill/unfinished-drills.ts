@@ -3,8 +3,8 @@
  * killed.
  */
 
-import { DRILL_WAIT_MAX_MS } from '../../config/model/drill-plan.js';
-import type { Ms } from '../../core/base/time.js';
+import { DRILL_WAIT_MAX_MS } from '../../base/model/drill-plan.js';
+import type { Ms } from '../../base/time.js';
 import { nodeRunningPackage, describePackageLocation } from './blockers.js';
 import type { DrillEnvironment } from './drill-environment.js';
 

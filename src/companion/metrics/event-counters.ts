@@ -7,7 +7,7 @@
  */
 
 import { Counter, Histogram, Registry } from '@prometheus-io/client';
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { causesWhere } from '../../core/reporting/placement-causes.js';
 import type { JournalEntry, PackageStatus } from '../../core/status.js';
 

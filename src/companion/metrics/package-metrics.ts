@@ -3,7 +3,7 @@
  * programs.
  */
 
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { needsManualFencing } from '../../core/membership/fencing/exclusive.js';
 import { causeTraits } from '../../core/reporting/placement-causes.js';
 import type { PortTotals } from '../../core/reporting/status-details.js';

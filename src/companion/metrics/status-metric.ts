@@ -1,7 +1,7 @@
 /** Defines a metric that is computed from the daemon's status at each scrape. */
 
-import type { Cluster } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Cluster } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import type { DaemonStatus } from '../../core/reporting/daemon-status.js';
 
 export type MetricLabels = Record<string, string>;

@@ -5,10 +5,10 @@
 
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Package } from '../../config/cluster.js';
-import { tracksAlerts } from '../../config/model/notification.js';
-import { isDeepEqual } from '../../core/base/equality.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Package } from '../../base/cluster.js';
+import { isDeepEqual } from '../../base/equality.js';
+import { tracksAlerts } from '../../base/model/notification.js';
+import type { Ms } from '../../base/time.js';
 import type { CompanionEvent } from '../../core/reporting/daemon-status.js';
 import { pluralize } from '../../render/text/words.js';
 import { COMPANION_SHUTDOWN_TIMEOUT_MS } from '../protocol.js';

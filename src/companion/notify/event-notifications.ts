@@ -3,7 +3,7 @@
  * that must send the notification.
  */
 
-import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
+import { NOTIFY_EVENTS, type NotifyEvent } from '../../base/model/notify-events.js';
 import { shellWord } from '../../config/shell-quote.js';
 import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import type { NodeStatus } from '../../core/status.js';

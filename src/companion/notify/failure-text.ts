@@ -1,7 +1,7 @@
 /** Words a failed delivery, with a remedy if the cause lies in the setup of this host. */
 
 import { existsSync } from 'node:fs';
-import type { NotifyDestination } from '../../config/model/notification.js';
+import type { NotifyDestination } from '../../base/model/notification.js';
 
 /** OpenSSL's codes for a certificate that no trusted authority has signed. */
 const UNTRUSTED: readonly string[] = [

@@ -1,8 +1,8 @@
 /** Defines an incident, which is a group of related problems. It is stored in notify.json, with wall clock times. */
 
+import type { NotifyEvent, Severity } from '../../base/model/notify-events.js';
+import type { Ms } from '../../base/time.js';
 import type { Failover } from '../../client/notification.js';
-import type { NotifyEvent, Severity } from '../../config/model/notify-events.js';
-import type { Ms } from '../../core/base/time.js';
 import type { Condition } from './conditions.js';
 import type { Report } from './tracker.js';
 

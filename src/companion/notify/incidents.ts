@@ -3,8 +3,8 @@
  * related warnings share one. Grouping may delay a problem, but never hides one that lasts. Times are wall clock times.
  */
 
-import { SEVERITIES, type Severity } from '../../config/model/notify-events.js';
-import type { Ms } from '../../core/base/time.js';
+import { SEVERITIES, type Severity } from '../../base/model/notify-events.js';
+import type { Ms } from '../../base/time.js';
 import type { NodeStatus } from '../../core/status.js';
 import { isNodeOnline } from '../../render/alarm/heard.js';
 import type { Condition } from './conditions.js';

@@ -1,8 +1,8 @@
 /** Creates and words the notification messages, whose fields `client/notification.ts` defines. */
 
 import { createHash } from 'node:crypto';
+import { NOTIFY_EVENTS, SEVERITIES, type Severity } from '../../base/model/notify-events.js';
 import type { NotificationContent, NotificationMessage } from '../../client/notification.js';
-import { NOTIFY_EVENTS, SEVERITIES, type Severity } from '../../config/model/notify-events.js';
 import { escapeControlCharacters } from '../../config/reading/characters.js';
 import { pluralize } from '../../render/text/words.js';
 

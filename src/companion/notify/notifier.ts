@@ -3,9 +3,9 @@
  * I/O, so that the tests can run it against the simulator.
  */
 
-import { tracksAlerts, type Notification } from '../../config/model/notification.js';
-import { NOTIFY_EVENTS, type NotifyEvent } from '../../config/model/notify-events.js';
-import type { Ms } from '../../core/base/time.js';
+import { tracksAlerts, type Notification } from '../../base/model/notification.js';
+import { NOTIFY_EVENTS, type NotifyEvent } from '../../base/model/notify-events.js';
+import type { Ms } from '../../base/time.js';
 import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import type { NodeStatus } from '../../core/status.js';
 import { findArrival, type SeenPlacements } from './arrival.js';

@@ -3,8 +3,8 @@
  * digest setting. The outbox is plain data, and its times are wall clock times.
  */
 
-import { DEFAULT_NOTIFY_RATE_LIMIT, type NotifyFilter } from '../../config/model/notification.js';
-import { COPY_PROBLEM_EVENTS, NOTIFY_EVENTS, SEVERITIES, type NotifyEvent } from '../../config/model/notify-events.js';
+import { DEFAULT_NOTIFY_RATE_LIMIT, type NotifyFilter } from '../../base/model/notification.js';
+import { COPY_PROBLEM_EVENTS, NOTIFY_EVENTS, SEVERITIES, type NotifyEvent } from '../../base/model/notify-events.js';
 import { pluralize } from '../../render/text/words.js';
 import { createDigestMessage, createMessage, hashId, type NotificationMessage } from './message.js';
 

@@ -2,7 +2,7 @@
 
 import { createSocket } from 'node:dgram';
 import { BlockList, isIP } from 'node:net';
-import type { Package } from '../../config/cluster.js';
+import type { Package } from '../../base/cluster.js';
 import { routeOfResource } from '../../config/host-commands.js';
 import { parseRoute } from '../../config/values/route.js';
 import type { DeliveryFailure } from './receiver.js';

@@ -1,13 +1,13 @@
 /** Names the receivers that are configured under `notify`, and sends one message to one receiver. */
 
 import { basename } from 'node:path';
-import type { NotifyDestination, Notification } from '../../config/model/notification.js';
+import { backOffDelayMs } from '../../base/back-off.js';
+import { REDACTED_PLACEHOLDER } from '../../base/configured/secret.js';
+import type { NotifyDestination, Notification } from '../../base/model/notification.js';
+import type { Ms } from '../../base/time.js';
 import { escapeControlCharacters } from '../../config/reading/characters.js';
 import { receiverSecrets } from '../../config/redaction/secrets.js';
 import { parseServerUrl } from '../../config/values/server-url.js';
-import { backOffDelayMs } from '../../core/base/back-off.js';
-import type { Ms } from '../../core/base/time.js';
-import { REDACTED_PLACEHOLDER } from '../../core/configured/secret.js';
 import { describeDeliveryError } from './failure-text.js';
 import { truncateText, type NotificationMessage } from './message.js';
 import {

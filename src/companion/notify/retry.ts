@@ -1,7 +1,7 @@
 /** Schedules the retries that take minutes or hours. They are stored in the outbox, with wall clock times. */
 
-import { backOffDelayMs } from '../../core/base/back-off.js';
-import type { Ms } from '../../core/base/time.js';
+import { backOffDelayMs } from '../../base/back-off.js';
+import type { Ms } from '../../base/time.js';
 import { hashId, type NotificationMessage } from './message.js';
 import { OUTBOX_CAPACITY, type DeferredMail, type Outbox } from './outbox.js';
 import type { Receiver } from './receiver.js';

@@ -4,8 +4,8 @@
  */
 
 import { readFileSync } from 'node:fs';
+import type { Package } from '../../base/cluster.js';
 import { Control } from '../../client/control.js';
-import type { Package } from '../../config/cluster.js';
 import type { CompanionEvent } from '../../core/reporting/daemon-status.js';
 import type { NodeStatus } from '../../core/status.js';
 import { consoleUrls } from '../console/address.js';

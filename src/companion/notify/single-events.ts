@@ -3,7 +3,7 @@
  * pagers depend on their events, fields and IDs.
  */
 
-import { COPY_PROBLEM_EVENTS, NOTIFY_EVENTS } from '../../config/model/notify-events.js';
+import { COPY_PROBLEM_EVENTS, NOTIFY_EVENTS } from '../../base/model/notify-events.js';
 import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import type { NodeStatus } from '../../core/status.js';
 import type { SeenPlacements } from './arrival.js';

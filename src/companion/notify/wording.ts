@@ -1,6 +1,6 @@
 /** Composes the phrases about outages and recoveries that single events and incidents share. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { NodeStatus } from '../../core/status.js';
 import { effectWithoutPackages } from '../../render/alarm/describe.js';
 import { serviceStates, servicesSummary, type ServiceState } from '../../render/alarm/service-state.js';

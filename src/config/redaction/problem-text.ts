@@ -3,7 +3,7 @@
  * column still identify the place.
  */
 
-import { REDACTED_PLACEHOLDER, holdsCredential } from '../../core/configured/secret.js';
+import { REDACTED_PLACEHOLDER, holdsCredential } from '../../base/configured/secret.js';
 import { closestMatch, describeConfigValue, type ConfigKeyPath } from '../problem.js';
 import { CONFIG_FILE_SECRECY_RULES, USER_CHOSEN_KEY_WILDCARD, type SecrecyRule } from '../secret-fields.js';
 import { hasSecrets } from './secrets.js';

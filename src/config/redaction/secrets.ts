@@ -5,7 +5,10 @@
 
 import { statSync } from 'node:fs';
 import { unescape } from 'node:querystring';
-import { commandOfCheck, destinationOfCheck } from '../../core/configured/check-kinds.js';
+import type { Arbiter, HealthCheck, Cluster, FenceAgent, Package, PackageResource } from '../../base/cluster.js';
+import { commandOfCheck, destinationOfCheck } from '../../base/configured/check-kinds.js';
+import { fenceAgentName, fenceAgentSecrets } from '../../base/configured/fence-agents.js';
+import { programsInStartOrder } from '../../base/configured/package-programs.js';
 import {
   REDACTED_PLACEHOLDER,
   holdsCredential,
@@ -14,13 +17,10 @@ import {
   secretsInUrls,
   secretsInArgument,
   redactUrlQuery,
-} from '../../core/configured/secret.js';
-import { fenceAgentName, fenceAgentSecrets } from '../../core/membership/fencing/fence-agent.js';
-import { programsInStartOrder } from '../../core/placement/programs.js';
-import type { Arbiter, HealthCheck, Cluster, FenceAgent, Package, PackageResource } from '../cluster.js';
+} from '../../base/configured/secret.js';
+import { configuredArbiter } from '../../base/model/arbiter.js';
+import { commandOfReceiver, type NotifyDestination } from '../../base/model/notification.js';
 import { configuredChecks } from '../configured-checks.js';
-import { configuredArbiter } from '../model/arbiter.js';
-import { commandOfReceiver, type NotifyDestination } from '../model/notification.js';
 import {
   USER_CHOSEN_KEY_WILDCARD,
   CHECK_FIELDS,

@@ -3,9 +3,9 @@
  * IP whose fate it helps to decide.
  */
 
-import { arbiterHosts, hasVotingArbiter, nodesHostingArbiter } from '../../core/configured/arbiter-location.js';
-import type { Cluster } from '../cluster.js';
-import { configuredArbiter } from '../model/arbiter.js';
+import type { Cluster } from '../../base/cluster.js';
+import { arbiterHosts, hasVotingArbiter, nodesHostingArbiter } from '../../base/configured/arbiter-location.js';
+import { configuredArbiter } from '../../base/model/arbiter.js';
 import type { ConfigKeyPath, ConfigFinding } from '../problem.js';
 
 const ENDPOINTS: ConfigKeyPath = ['quorum', 'arbiter', 'etcd', 'endpoints'];

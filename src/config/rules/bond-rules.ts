@@ -1,6 +1,6 @@
 /** Warns about `bondPorts: steer` on a network on which baton would never change a bond's port. */
 
-import type { Cluster, Net } from '../cluster.js';
+import type { Cluster, Net } from '../../base/cluster.js';
 import type { ConfigFinding } from '../problem.js';
 
 export function warnIneffectiveSteering(cluster: Cluster): ConfigFinding[] {

@@ -3,10 +3,10 @@
  * function.
  */
 
-import { isRoutedNet } from '../../core/configured/routed.js';
-import { leaseMs } from '../../core/membership/leases/lease-duration.js';
-import { isLinkLocal, withZone } from '../../core/wire/ip.js';
-import type { Cluster, ClusterNode, NodeNet, Package, IpPrefix, PingTarget } from '../cluster.js';
+import type { Cluster, ClusterNode, NodeNet, Package, IpPrefix, PingTarget } from '../../base/cluster.js';
+import { isRoutedNet } from '../../base/configured/routed.js';
+import { isLinkLocal, withZone } from '../../base/ip.js';
+import { leaseMs } from '../../base/lease-duration.js';
 import { createUnknownNameDescriber, type ConfigKeyPath, type ConfigFinding } from '../problem.js';
 import { prefixContains, isHostPrefix, firstPrefixPerSubnet, whyNotHostAddressInSubnets } from '../values/address.js';
 import { formatConfigDuration } from '../values/duration.js';

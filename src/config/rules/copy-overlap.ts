@@ -1,6 +1,6 @@
 /** Decides whether two copy jobs could copy the same file. Where the patterns leave a doubt, the jobs count as overlapping. */
 
-import type { CopyJob } from '../model/copy-job.js';
+import type { CopyJob } from '../../base/model/copy-job.js';
 
 /** The subdirectory of a job's directory that keeps the files that an operator chose to overwrite. */
 export const BACKUP_DIR_NAME = '.baton-kept';

@@ -1,6 +1,6 @@
 /** Warns about the settings of a DNS package that leave a failed server unnoticed. */
 
-import type { Cluster, Package } from '../cluster.js';
+import type { Cluster, Package } from '../../base/cluster.js';
 import type { ConfigFinding } from '../problem.js';
 import { parseAddress } from '../values/address.js';
 

@@ -1,7 +1,7 @@
 /** Checks that a package with `drain` is one whose connections can stay on the old node during a planned move. */
 
-import { isLinkLocal } from '../../core/wire/ip.js';
-import type { Cluster, Package } from '../cluster.js';
+import type { Cluster, Package } from '../../base/cluster.js';
+import { isLinkLocal } from '../../base/ip.js';
 import type { ConfigFinding } from '../problem.js';
 
 export function checkDrainSettings({ packages }: Cluster): ConfigFinding[] {

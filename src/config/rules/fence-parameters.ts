@@ -3,7 +3,7 @@
  * the hosts where it is installed.
  */
 
-import type { Cluster, FenceAgent } from '../cluster.js';
+import type { Cluster, FenceAgent } from '../../base/cluster.js';
 import { unknownNameMessage, type ConfigKeyPath, type ConfigFinding } from '../problem.js';
 
 type Agent = Extract<FenceAgent['run'], { agent: string }>;

@@ -1,6 +1,6 @@
 /** Checks that each hook names only nodes of its package. */
 
-import type { Cluster } from '../cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import type { ConfigFinding } from '../problem.js';
 
 export function checkHooks({ packages }: Cluster): ConfigFinding[] {

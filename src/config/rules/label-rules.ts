@@ -1,7 +1,7 @@
 /** Checks that the kernel accepts the label of each virtual IP on every interface that may hold the address. */
 
-import { ADDRESS_LABEL_MAX, labelOnInterface } from '../../core/configured/address-label.js';
-import type { Cluster, Package, PackageResource } from '../cluster.js';
+import type { Cluster, Package, PackageResource } from '../../base/cluster.js';
+import { ADDRESS_LABEL_MAX, labelOnInterface } from '../../base/configured/address-label.js';
 import type { ConfigFinding } from '../problem.js';
 
 export function checkAddressLabels(cluster: Cluster): ConfigFinding[] {

@@ -3,8 +3,8 @@
  * one network.
  */
 
-import { isMacvlanName, macvlanName } from '../../core/wire/macvlan.js';
-import type { Cluster } from '../cluster.js';
+import type { Cluster } from '../../base/cluster.js';
+import { isMacvlanName, macvlanName } from '../../base/macvlan.js';
 import type { ConfigKeyPath, ConfigFinding } from '../problem.js';
 
 /** The U/L bit (IEEE 802-2014, 8.2.2), which is set in a MAC address that no manufacturer assigned. */

@@ -1,7 +1,7 @@
 /** Warns about packages of the kernel's NFS server whose clients would get errors or lose their locks in a failover. */
 
 import { basename } from 'node:path';
-import type { Cluster, Package, PackageProgram, PackageResource } from '../cluster.js';
+import type { Cluster, Package, PackageProgram, PackageResource } from '../../base/cluster.js';
 import type { ConfigFinding } from '../problem.js';
 import { parseAddress, parsePrefix, prefixContains } from '../values/address.js';
 import { isPathWithin } from './copy-rules.js';

@@ -1,6 +1,6 @@
 /** Checks a package's `dependsOn` and `excludes`. Together with its `weight`, they must be satisfiable on some node. */
 
-import type { Cluster, Package } from '../cluster.js';
+import type { Cluster, Package } from '../../base/cluster.js';
 import type { ConfigKeyPath, ConfigFinding } from '../problem.js';
 
 /** The packages by name, each with its position in the file. */

@@ -1,6 +1,6 @@
 /** Checks `nodePriorities`, the weights of health checks, and `failbackDelay`. */
 
-import type { Cluster, Package } from '../cluster.js';
+import type { Cluster, Package } from '../../base/cluster.js';
 import type { ConfigFinding } from '../problem.js';
 
 /** A heartbeat has a bit mask of fixed size for the results of a package's weighted checks. */

@@ -1,6 +1,6 @@
 /** Checks that each probe port belongs to one package, and that the gate can guard it. */
 
-import type { Cluster, Package } from '../cluster.js';
+import type { Cluster, Package } from '../../base/cluster.js';
 import type { ConfigFinding } from '../problem.js';
 
 export function checkProbePorts(cluster: Cluster): ConfigFinding[] {

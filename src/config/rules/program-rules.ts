@@ -1,6 +1,6 @@
 /** Checks the settings that a package with programs must have, and that a package without programs must not have. */
 
-import type { Cluster, Package } from '../cluster.js';
+import type { Cluster, Package } from '../../base/cluster.js';
 import type { ConfigFinding } from '../problem.js';
 import { isStorageResource } from '../schema/program-schema.js';
 

@@ -1,7 +1,7 @@
 /** Checks that each provider address is listed once, and that the provider can tell the nodes of its package apart. */
 
-import type { Cluster, Package } from '../cluster.js';
-import type { ProviderAddress, ShippedProvider } from '../model/provider-address.js';
+import type { Cluster, Package } from '../../base/cluster.js';
+import type { ProviderAddress, ShippedProvider } from '../../base/model/provider-address.js';
 import type { ConfigFinding } from '../problem.js';
 
 const AWS_TARGET = 'the ID of an instance or a network interface, such as i-0a1b2c3d or eni-0a1b2c3d';

@@ -3,7 +3,7 @@
  * calls the tie-breaker `@arbiter`, so a cluster that already has such a node still starts and accepts other changes.
  */
 
-import type { Cluster } from '../cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { ClusterFileError, type ConfigFinding } from '../problem.js';
 
 const RESERVED = 'arbiter';

@@ -3,8 +3,8 @@
  * is left to `ip` (`host/programs/route-syntax.ts`).
  */
 
-import { isLinkLocal } from '../../core/wire/ip.js';
-import type { Cluster } from '../cluster.js';
+import type { Cluster } from '../../base/cluster.js';
+import { isLinkLocal } from '../../base/ip.js';
 import { routeOfResource } from '../host-commands.js';
 import { formatKeyPath, NEWER_RULE, type ConfigFinding, type ConfigKeyPath } from '../problem.js';
 import { parseAddress, parsePrefix, subnetCidr } from '../values/address.js';

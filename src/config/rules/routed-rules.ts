@@ -1,7 +1,7 @@
 /** Checks that routed networks use none of the features that need a shared layer 2 segment. */
 
-import { isRoutedNet, routedNetOf } from '../../core/configured/routed.js';
-import type { Cluster, ClusterNode, Net } from '../cluster.js';
+import type { Cluster, ClusterNode, Net } from '../../base/cluster.js';
+import { isRoutedNet, routedNetOf } from '../../base/configured/routed.js';
 import { NEWER_RULE, type ConfigFinding, type ConfigKeyPath } from '../problem.js';
 import { isHostPrefix } from '../values/address.js';
 

@@ -4,9 +4,9 @@
  * may be busy for only half of the time.
  */
 
-import type { Ms } from '../../core/base/time.js';
-import { leaseMs } from '../../core/membership/leases/lease-duration.js';
-import type { Cluster } from '../cluster.js';
+import type { Cluster } from '../../base/cluster.js';
+import { leaseMs } from '../../base/lease-duration.js';
+import type { Ms } from '../../base/time.js';
 import { formatConfigDuration } from '../values/duration.js';
 
 const BITS_PER_BYTE = 10;

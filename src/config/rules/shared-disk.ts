@@ -3,7 +3,7 @@
  * starts such a package before its previous node has stopped it.
  */
 
-import type { Cluster, Package, PackageProgram } from '../cluster.js';
+import type { Cluster, Package, PackageProgram } from '../../base/cluster.js';
 import { formatKeyPath, NEWER_RULE, type ConfigFinding, type ConfigKeyPath } from '../problem.js';
 import { isProgramResource } from './storage-order.js';
 

@@ -1,6 +1,6 @@
 /** Limits the number of packages, nodes and networks, and warns about a cluster that is larger than the tested ones. */
 
-import type { Cluster } from '../cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import type { ConfigFinding, ConfigKeyPath } from '../problem.js';
 
 export const PACKAGES_MAX = 500;

@@ -1,6 +1,6 @@
 /** Warns about resources that would start without the volume group or the file system that they use. */
 
-import type { Cluster, Package, PackageProgram, PackageResource } from '../cluster.js';
+import type { Cluster, Package, PackageProgram, PackageResource } from '../../base/cluster.js';
 import type { ConfigFinding } from '../problem.js';
 import { isPathWithin } from './copy-rules.js';
 

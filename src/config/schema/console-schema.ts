@@ -1,7 +1,7 @@
 /** Defines the schema of the `console` section. */
 
 import * as z from 'zod';
-import { splitHostAndPort } from '../model/web-console.js';
+import { splitHostAndPort } from '../../base/model/web-console.js';
 import * as field from './value-schemas.js';
 import { unionSchemaByValueType, mapping, booleanValue } from './value-schemas.js';
 

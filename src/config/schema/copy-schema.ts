@@ -1,7 +1,7 @@
 /** Defines the schema of a package's `copy` list. */
 
 import type { z } from 'zod';
-import type { CopyJob } from '../model/copy-job.js';
+import type { CopyJob } from '../../base/model/copy-job.js';
 import * as field from './value-schemas.js';
 import { choice, mapping, oneOrMore, parsedString } from './value-schemas.js';
 

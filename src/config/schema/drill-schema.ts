@@ -6,7 +6,7 @@ import {
   DRILL_WAIT_MAX_MS,
   WEEKDAYS,
   type DrillPlan,
-} from '../model/drill-plan.js';
+} from '../../base/model/drill-plan.js';
 import { parseDurationWithDays, parseDuration } from '../values/duration.js';
 import * as field from './value-schemas.js';
 import { mapping } from './value-schemas.js';

@@ -1,7 +1,7 @@
 /** Defines the schema of a package's `hooks`. */
 
 import * as z from 'zod';
-import { HOOK_STATES, type Hook } from '../model/hook.js';
+import { HOOK_STATES, type Hook } from '../../base/model/hook.js';
 import { parseDuration } from '../values/duration.js';
 import * as field from './value-schemas.js';
 

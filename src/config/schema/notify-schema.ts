@@ -10,14 +10,14 @@ import {
   type NotifyDestination,
   type SyslogFacility,
   type Notification,
-} from '../model/notification.js';
+} from '../../base/model/notification.js';
 import {
   NOTIFY_EVENTS,
   SEVERITIES,
   NOTIFY_TOPICS,
   type NotifyEvent,
   type NotifyTopic,
-} from '../model/notify-events.js';
+} from '../../base/model/notify-events.js';
 import { closestMatch, joinWithOr } from '../problem.js';
 import { escapeLogin, parseServerUrl } from '../values/server-url.js';
 import { templateProblem } from '../values/webhook-template.js';

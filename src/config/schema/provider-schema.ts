@@ -1,7 +1,7 @@
 /** Defines the schema of a package's `providerAddresses`. */
 
 import type * as z from 'zod';
-import { SHIPPED_PROVIDERS, type ProviderAddress } from '../model/provider-address.js';
+import { SHIPPED_PROVIDERS, type ProviderAddress } from '../../base/model/provider-address.js';
 import { isHostPrefix, parseAddress, parsePrefix } from '../values/address.js';
 import { parseDuration } from '../values/duration.js';
 import * as field from './value-schemas.js';

@@ -1,8 +1,8 @@
 /** Defines the schema of a package's `ports` and `reachability`. */
 
 import { z } from 'zod';
-import type { ListedPort, OutsideCheck, Reachability } from '../cluster.js';
-import { endpointOfUrl, loopbackAddresses, type CheckEndpoint } from '../model/check-endpoint.js';
+import type { ListedPort, OutsideCheck, Reachability } from '../../base/cluster.js';
+import { endpointOfUrl, loopbackAddresses, type CheckEndpoint } from '../../base/model/check-endpoint.js';
 import { buildHealthCheckFromConfig, check } from './check-schema.js';
 import {
   booleanValue,

@@ -2,7 +2,7 @@
 
 import { isIP } from 'node:net';
 import ip6addr, { type Addr } from 'ip6addr';
-import type { IpPrefix } from '../cluster.js';
+import type { IpPrefix } from '../../base/cluster.js';
 
 export interface PlainAddress {
   family: 4 | 6;

@@ -3,7 +3,7 @@
  * also be given in days, such as `30d`.
  */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 
 const UNIT: Record<string, Ms> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
 const DURATION = /^(\d{1,9}(?:\.\d{1,6})?)(ms|s|m|h)$/;

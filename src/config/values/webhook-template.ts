@@ -1,6 +1,6 @@
 /** Validates and fills in the `template` of a webhook, in which `{{name}}` stands for a field of the message. */
 
-import type { TemplateContentType } from '../model/notification.js';
+import type { TemplateContentType } from '../../base/model/notification.js';
 
 const TEMPLATE_FIELDS = [
   ...(['id', 'time', 'state', 'cluster', 'sender', 'topic', 'severity', 'event', 'node', 'package'] as const),

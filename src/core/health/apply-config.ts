@@ -4,10 +4,10 @@
  * marks nothing up or down.
  */
 
-import type { Cluster } from '../../config/cluster.js';
-import { isDeepEqual } from '../base/equality.js';
-import { findPackage } from '../base/lookup.js';
-import { namesRemovedFromConfig, retainEntries } from '../configured/removed-names.js';
+import type { Cluster } from '../../base/cluster.js';
+import { namesRemovedFromConfig, retainEntries } from '../../base/configured/removed-names.js';
+import { isDeepEqual } from '../../base/equality.js';
+import { findPackage } from '../../base/lookup.js';
 import { clearAlarm, clearAlarmsForRemovedSubjects } from '../reporting/journal.js';
 import { extendPeerTimeoutsAfterStall, scheduleHeartbeats } from './heartbeats/heartbeat-schedule.js';
 import { initialState } from './initial-state.js';

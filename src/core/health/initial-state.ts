@@ -3,7 +3,7 @@
  * everything is unverified.
  */
 
-import { FAR_FUTURE, NEVER, type Ms } from '../base/time.js';
+import { FAR_FUTURE, NEVER, type Ms } from '../../base/time.js';
 import type { NodeEnvironment } from '../environment.js';
 import { clusterNameHash } from '../wire/poll.js';
 import { initialChecksState } from './checks/check.js';

@@ -1,7 +1,7 @@
 /** Summarizes this node's health as it concerns one package, for code that observes the state machine from outside. */
 
-import type { HealthCheck, Package } from '../../config/cluster.js';
-import { clientNetsByPackage } from '../configured/client-nets.js';
+import type { HealthCheck, Package } from '../../base/cluster.js';
+import { clientNetsByPackage } from '../../base/configured/client-nets.js';
 import type { NodeEnvironment } from '../environment.js';
 import type { HealthReason } from '../status.js';
 import { checkResultOnNode, ownPriority, passesRequiredChecks } from './checks/check.js';

@@ -1,7 +1,7 @@
 /** Builds the health stage's part of the node status. */
 
-import { heldNic, type Avoidance } from '../base/avoidance.js';
-import { NEVER, type Ms } from '../base/time.js';
+import { heldNic, type Avoidance } from '../../base/avoidance.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import type { NodeEnvironment } from '../environment.js';
 import type { PathTableStatus } from '../reporting/link-status.js';
 import type {

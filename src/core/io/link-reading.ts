@@ -1,6 +1,6 @@
 /** Defines how the driver reports the speed, counters and switch port of the local NICs. */
 
-import type { Ms } from '../base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { LinkDetails, SwitchPort } from '../reporting/link-status.js';
 
 /** What the kernel and LLDP report about one network device. A device without carrier has no speed, duplex or neighbor. */

@@ -1,5 +1,5 @@
+import { isLinkLocal } from '../../base/ip.js';
 import type { Address } from '../input.js';
-import { isLinkLocal } from '../wire/ip.js';
 
 const SCOPE_LINK = 253;
 

@@ -3,10 +3,10 @@
  * docs/configuring/cloud-providers.md describes it for the authors of such commands.
  */
 
-import type { ProviderAddress } from '../../config/model/provider-address.js';
+import { secretsInCommand } from '../../base/configured/secret.js';
+import type { ProviderAddress } from '../../base/model/provider-address.js';
+import type { Ms } from '../../base/time.js';
 import type { RunAgentOptions } from '../action.js';
-import type { Ms } from '../base/time.js';
-import { secretsInCommand } from '../configured/secret.js';
 import type { AgentOutcome } from '../input.js';
 import { lastOutputLineAsErrorSuffix } from '../reporting/journal.js';
 import type { Wording } from '../reporting/wording.js';

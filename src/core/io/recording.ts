@@ -5,9 +5,9 @@
  * event log byte for byte.
  */
 
-import type { Cluster } from '../../config/cluster.js';
-import type { Ms } from '../base/time.js';
-import type { RunningConfig } from '../configured/revision.js';
+import type { Cluster } from '../../base/cluster.js';
+import type { RunningConfig } from '../../base/configured/revision.js';
+import type { Ms } from '../../base/time.js';
 import type { Input } from '../input.js';
 import type { NodeState } from '../node.js';
 import type { JournalEntry } from '../status.js';

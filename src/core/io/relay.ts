@@ -8,9 +8,9 @@
  * Everything that a relay permits is valid only while the gate's lease is, so it ends in the kernel if batond hangs.
  */
 
-import type { Cluster } from '../../config/cluster.js';
-import { findPackage } from '../base/lookup.js';
-import type { Ms } from '../base/time.js';
+import type { Cluster } from '../../base/cluster.js';
+import { findPackage } from '../../base/lookup.js';
+import type { Ms } from '../../base/time.js';
 
 /** How long the source node may still send from an address after it has begun to forward that address (rule M4). */
 export const RELAY_LINGER_MS: Ms = 50;

@@ -3,7 +3,7 @@
  * state: `knownCoordinator`, the disk test and the count of lost leases depend on it.
  */
 
-import type { Ms } from '../base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { ClusterState } from './replication/cluster-state.js';
 
 interface StepOutcome {

@@ -3,9 +3,9 @@
  * proposes at most one change.
  */
 
-import { assert } from '../base/assert.js';
-import { nextHold } from '../base/avoidance.js';
-import { findPackage } from '../base/lookup.js';
+import { assert } from '../../base/assert.js';
+import { nextHold } from '../../base/avoidance.js';
+import { findPackage } from '../../base/lookup.js';
 import * as health from '../health/health.js';
 import * as membership from '../membership/membership.js';
 import { formatStateVersion, type OperatorOverrides } from '../membership/replication/cluster-state.js';

@@ -1,6 +1,6 @@
 /** Defines the environment of an OCF agent and the meaning of its exit codes (OCF Resource Agent API 1.1). */
 
-import type { PackageProgram } from '../../config/cluster.js';
+import type { PackageProgram } from '../../base/cluster.js';
 import type { ProgramRun } from '../input.js';
 import { programTimeoutMs } from './programs.js';
 

@@ -1,6 +1,6 @@
 /** Determines where a package should be reachable now, and which nodes can observe it from outside. */
 
-import { FAR_FUTURE, type Ms } from '../base/time.js';
+import { FAR_FUTURE, type Ms } from '../../base/time.js';
 import { isNetUp } from '../health/health.js';
 import { forwardingMs } from '../io/relay.js';
 import { storedClusterState } from '../membership/membership.js';

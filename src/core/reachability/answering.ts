@@ -1,6 +1,6 @@
 /** Decides whether an address still answers the clients of its service while one of its ports fails. */
 
-import type { Ms } from '../base/time.js';
+import type { Ms } from '../../base/time.js';
 import { isHostPort } from '../reporting/host-ports.js';
 import { WINDOW_MS } from './client-counts.js';
 import type { ProbedPackage } from './plan.js';

@@ -1,7 +1,7 @@
 /** Keeps the record of this node's attempts, which pings and checks have in common. */
 
-import { batchIntervalMs } from '../base/batching.js';
-import type { Ms } from '../base/time.js';
+import { batchIntervalMs } from '../../base/batching.js';
+import type { Ms } from '../../base/time.js';
 import type { ProbeResult } from '../wire/reachability-report.js';
 import type { NodeResult, OwnAttempts, ProbeState, ReachabilityContext } from './state.js';
 

@@ -3,11 +3,11 @@
  * those that the configuration does not name, in a heartbeat part that lists them as text, separated by spaces.
  */
 
-import type { Cluster } from '../../config/cluster.js';
-import { memoizeByObject } from '../base/computed-once.js';
-import { isDeepEqual } from '../base/equality.js';
+import type { Cluster } from '../../base/cluster.js';
+import { memoizeByObject } from '../../base/computed-once.js';
+import { isDeepEqual } from '../../base/equality.js';
+import { formatIp, parseIp, isLinkLocal } from '../../base/ip.js';
 import { setRecurringPart } from '../health/health.js';
-import { formatIp, parseIp, isLinkLocal } from '../wire/ip.js';
 import { PART_KIND } from '../wire/part.js';
 import { virtualIps } from './plan.js';
 import type { ReachabilityContext } from './state.js';

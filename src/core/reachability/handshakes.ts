@@ -1,6 +1,6 @@
 /** Tells the health stage on which networks this node's clients complete their handshakes, and on which none does. */
 
-import { clientNetsByPackage } from '../configured/client-nets.js';
+import { clientNetsByPackage } from '../../base/configured/client-nets.js';
 import type { Handshakes } from '../health/quality/state.js';
 import { findBlockedPath, setHandshakes } from '../health/quality/transport.js';
 import type { ProbedPackage } from './plan.js';

@@ -7,8 +7,8 @@
  * client is answered there or, where clients are not counted, if the check also fails on the active node.
  */
 
-import type { CheckTarget } from '../../config/cluster.js';
-import { NEVER, type Ms } from '../base/time.js';
+import type { CheckTarget } from '../../base/cluster.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import type { ServicePort } from '../io/probe-io.js';
 import { observersOf } from './active-placement.js';
 import {

@@ -1,14 +1,14 @@
 /** Derives the reachability probes from the configuration. Every node derives the same list, in the same order. */
 
-import type { CheckTarget, Cluster, OutsideCheck, Package, PackageResource } from '../../config/cluster.js';
-import { memoizeByObject } from '../base/computed-once.js';
-import type { Ms } from '../base/time.js';
-import { destinationOfCheck } from '../configured/check-kinds.js';
-import { clientNetsByPackage } from '../configured/client-nets.js';
-import { pingTargetsOf } from '../configured/routed.js';
-import { REDACTED_PLACEHOLDER, redactUrlQuery } from '../configured/secret.js';
+import type { CheckTarget, Cluster, OutsideCheck, Package, PackageResource } from '../../base/cluster.js';
+import { memoizeByObject } from '../../base/computed-once.js';
+import { destinationOfCheck } from '../../base/configured/check-kinds.js';
+import { clientNetsByPackage } from '../../base/configured/client-nets.js';
+import { pingTargetsOf } from '../../base/configured/routed.js';
+import { REDACTED_PLACEHOLDER, redactUrlQuery } from '../../base/configured/secret.js';
+import { formatIp, parseIp, isLinkLocal } from '../../base/ip.js';
+import type { Ms } from '../../base/time.js';
 import type { ServicePort } from '../io/probe-io.js';
-import { formatIp, parseIp, isLinkLocal } from '../wire/ip.js';
 
 /** A ping from one virtual IP to one target. */
 export interface PingProbe {

@@ -3,8 +3,8 @@
  * and connections, and repeat what is proven and what fails, so that a daemon that restarts learns it again.
  */
 
-import { isDeepEqual } from '../base/equality.js';
-import type { Ms } from '../base/time.js';
+import { isDeepEqual } from '../../base/equality.js';
+import type { Ms } from '../../base/time.js';
 import { setRecurringPart } from '../health/health.js';
 import { countDroppedInput } from '../health/state.js';
 import { PART_KIND } from '../wire/part.js';

@@ -4,12 +4,12 @@
  * the node's own address is the control.
  */
 
-import type { Cluster } from '../../config/cluster.js';
-import { memoizeByObject } from '../base/computed-once.js';
-import { NEVER, type Ms } from '../base/time.js';
+import type { Cluster } from '../../base/cluster.js';
+import { memoizeByObject } from '../../base/computed-once.js';
+import { ipFamily, samePrefix } from '../../base/ip.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import type { NodeEnvironment } from '../environment.js';
 import { isMovableAddress } from '../io/movable-address.js';
-import { ipFamily, samePrefix } from '../wire/ip.js';
 import { announceAgain, recordMiss, recordSuccess, setResult, takeWithinRateLimit } from './attempts.js';
 import { probedPackages, type PingProbe, type Probe } from './plan.js';
 import type { OwnAttempts, ProbeState, ReachabilityContext } from './state.js';

@@ -3,7 +3,7 @@
  * answers until the lease ends, and that time is not downtime. The result decides nothing.
  */
 
-import type { Ms } from '../base/time.js';
+import type { Ms } from '../../base/time.js';
 import { probedPackages, isProbedIp } from './plan.js';
 import { ownAddressToward } from './return-path.js';
 import type { ReachabilityContext, ReachabilityState } from './state.js';

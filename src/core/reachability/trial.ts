@@ -3,9 +3,9 @@
  * node has to show that it does too, and nobody has to confirm that it does not. A node that fails its trial is avoided.
  */
 
-import type { Package } from '../../config/cluster.js';
-import { nextHold } from '../base/avoidance.js';
-import { NEVER, type Ms } from '../base/time.js';
+import { nextHold } from '../../base/avoidance.js';
+import type { Package } from '../../base/cluster.js';
+import { NEVER, type Ms } from '../../base/time.js';
 import { storedClusterState, placementReasons } from '../membership/membership.js';
 import { necessityOfMove, whatStillAnswers } from './move-necessity.js';
 import type { PortState } from './port-state.js';

@@ -7,15 +7,15 @@
  * show has no lease (rule F3).
  */
 
-import { isDeepEqual } from '../base/equality.js';
-import type { Ms } from '../base/time.js';
 import {
   compareRevisions,
   runsRevision,
   type ConfigChangeImpact,
   type Revision,
   type RunningConfig,
-} from '../configured/revision.js';
+} from '../../base/configured/revision.js';
+import { isDeepEqual } from '../../base/equality.js';
+import type { Ms } from '../../base/time.js';
 import type { NodeEnvironment } from '../environment.js';
 import { setRecurringPart, sendToPeer } from '../health/health.js';
 import { suspendedRevision } from '../membership/leases/lease-config.js';

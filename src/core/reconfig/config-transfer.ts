@@ -6,10 +6,10 @@
  *                         └─▶ missing ──want──▶ another node ──chunks──▶ read-file, with the payload ──▶ read
  */
 
+import { retainEntries } from '../../base/configured/removed-names.js';
+import type { ConfigReadResult, ConfigTextId } from '../../base/configured/revision.js';
+import type { Ms } from '../../base/time.js';
 import type { Action } from '../action.js';
-import type { Ms } from '../base/time.js';
-import { retainEntries } from '../configured/removed-names.js';
-import type { ConfigReadResult, ConfigTextId } from '../configured/revision.js';
 import { sendToPeer } from '../health/health.js';
 import type { Input } from '../input.js';
 import { encodeConfigChunk, type ConfigChunk } from '../wire/transfer-message.js';

@@ -3,8 +3,8 @@
  * is repeated only when a daemon has started, so that a rejected file cannot become active at an arbitrary later time.
  */
 
-import type { Ms } from '../base/time.js';
-import type { ClusterConfigValidation, Draft } from '../configured/revision.js';
+import type { ClusterConfigValidation, Draft } from '../../base/configured/revision.js';
+import type { Ms } from '../../base/time.js';
 import { peerInfo } from '../health/health.js';
 import { clearAlarm, raiseAlarm } from '../reporting/journal.js';
 import { loadConfigText } from './config-transfer.js';

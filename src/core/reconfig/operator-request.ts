@@ -4,13 +4,13 @@
  * coordinator.
  */
 
-import type { Ms } from '../base/time.js';
 import {
   revisionNumber,
   runsRevision,
   type ClusterConfigValidation,
   type ConfigTextId,
-} from '../configured/revision.js';
+} from '../../base/configured/revision.js';
+import type { Ms } from '../../base/time.js';
 import type { ConfigFileRequest, OperatorAnswer } from '../request.js';
 import type { ConfigTransferMessage } from '../wire/transfer-message.js';
 import { recordCommittedRevision } from './activation.js';

@@ -3,7 +3,7 @@
  * new configuration. Such a move therefore pauses the package's probation instead of restarting it.
  */
 
-import type { Ms } from '../base/time.js';
+import type { Ms } from '../../base/time.js';
 import { compareVersions, type ClusterState } from '../membership/replication/cluster-state.js';
 import { placementReasons } from '../membership/replication/reasons.js';
 import { causeTraits, isUnhurriedStop } from '../reporting/placement-causes.js';

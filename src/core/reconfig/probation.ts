@@ -7,9 +7,9 @@
  *                      └─not healthy within 10 s──▶ rolled back
  */
 
-import { isDeepEqual } from '../base/equality.js';
-import type { Ms } from '../base/time.js';
-import { compareRevisions, runsRevision } from '../configured/revision.js';
+import { compareRevisions, runsRevision } from '../../base/configured/revision.js';
+import { isDeepEqual } from '../../base/equality.js';
+import type { Ms } from '../../base/time.js';
 import type { NodeEnvironment } from '../environment.js';
 import { hasStoredVersion } from '../membership/elections/role.js';
 import { localConfigDigestAndLeaseExpiry, withoutRemovedPackages } from '../membership/leases/lease-config.js';

@@ -10,9 +10,9 @@
  * messages are accepted only from nodes with the same configuration.
  */
 
-import type { Ms } from '../base/time.js';
-import { retainEntries } from '../configured/removed-names.js';
-import { compareRevisions, revisionNumber, runsRevision, type RunningConfig } from '../configured/revision.js';
+import { retainEntries } from '../../base/configured/removed-names.js';
+import { compareRevisions, revisionNumber, runsRevision, type RunningConfig } from '../../base/configured/revision.js';
+import type { Ms } from '../../base/time.js';
 import type { NodeEnvironment } from '../environment.js';
 import { isNicTrafficInput, type Input } from '../input.js';
 import { suspendedRevision } from '../membership/leases/lease-config.js';

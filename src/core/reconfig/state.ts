@@ -1,14 +1,14 @@
 /** Defines the state of the reconfig stage, as plain data. */
 
-import type { Action } from '../action.js';
-import type { Ms } from '../base/time.js';
 import type {
   ConfigReadResult,
   NodeConfigValidation,
   Revision,
   RunningConfig,
   ConfigTextId,
-} from '../configured/revision.js';
+} from '../../base/configured/revision.js';
+import type { Ms } from '../../base/time.js';
+import type { Action } from '../action.js';
 import type { NodeEnvironment } from '../environment.js';
 import { peerInfo, sendToPeer } from '../health/health.js';
 import type { HealthState } from '../health/state.js';

@@ -3,7 +3,7 @@
  * only map this record to their own values. The facts come from the state machine, or from a status of any version.
  */
 
-import type { Ms } from '../base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { PackageStatus, ProgramStatus, ProviderStatus, ReachabilityStatus } from '../status.js';
 import type { AlarmName } from './cause.js';
 import { isHostPort } from './host-ports.js';

@@ -1,6 +1,6 @@
 /** Defines the part of the node status that describes the ports of a bond. */
 
-import type { BondPortsMode } from '../../config/cluster.js';
+import type { BondPortsMode } from '../../base/cluster.js';
 import type { LagPort } from '../input.js';
 import type { BondObservation } from '../io/bond-io.js';
 

@@ -3,8 +3,8 @@
  * `baton why`.
  */
 
+import type { Ms } from '../../base/time.js';
 import type { Action } from '../action.js';
-import type { Ms } from '../base/time.js';
 import type { NodeEnvironment } from '../environment.js';
 import type { JournalEvent } from '../event-catalog.js';
 import type { Alarm, DecisionExplanation, JournalEntry, AlarmWords } from '../status.js';

@@ -1,6 +1,6 @@
 /** Defines the part of the node status that describes the quality of links. */
 
-import type { Ms } from '../base/time.js';
+import type { Ms } from '../../base/time.js';
 
 /**
  * A `dead` path delivers nothing, and has a `lossRatio` of 1. On a `congested` one, frames are queued, so that their loss is

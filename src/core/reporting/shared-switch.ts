@@ -1,6 +1,6 @@
 /** Finds interfaces that should back each other up, but that LLDP shows to be plugged into the same switch. */
 
-import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import type { Cluster, ClusterNode } from '../../base/cluster.js';
 import type { NodeStatus } from '../status.js';
 import type { LinkDetails, SwitchPort } from './link-status.js';
 import { isSameSwitch } from './switch-identity.js';

@@ -3,8 +3,8 @@
  * released programs and peers read. `render/wording` fills them, and nothing in the core looks at the result.
  */
 
-import type { CheckTarget } from '../../config/cluster.js';
-import type { Avoidance } from '../base/avoidance.js';
+import type { Avoidance } from '../../base/avoidance.js';
+import type { CheckTarget } from '../../base/cluster.js';
 import type { AgentOutcome, CheckFailure, ProgramRun } from '../input.js';
 import type { AlarmWords } from '../status.js';
 import type { AlarmFacts, AlarmPlace } from './alarm.js';

@@ -5,16 +5,16 @@
  * that is in both files is left untouched.
  */
 
-import type { Cluster, NodeNet } from '../../config/cluster.js';
+import type { Cluster, NodeNet } from '../../base/cluster.js';
+import { packagesWithPrograms, programsInStartOrder } from '../../base/configured/package-programs.js';
+import { namesRemovedFromConfig, retainEntries } from '../../base/configured/removed-names.js';
+import { isDeepEqual } from '../../base/equality.js';
+import type { Ms } from '../../base/time.js';
 import type { Action, KernelNetworkChange } from '../action.js';
-import { isDeepEqual } from '../base/equality.js';
-import type { Ms } from '../base/time.js';
-import { namesRemovedFromConfig, retainEntries } from '../configured/removed-names.js';
 import type { NodeEnvironment } from '../environment.js';
 import { hasConfiguredNic } from '../health/interfaces/nic-index.js';
 import { addressesBlockedByConfigChange } from '../membership/leases/lease-config.js';
 import type { ClusterState } from '../membership/replication/cluster-state.js';
-import { packagesWithPrograms, programsInStartOrder } from '../placement/programs.js';
 import { clearAlarm, clearAlarmsForRemovedSubjects } from '../reporting/journal.js';
 import {
   buildSavedFloatingAddresses,

@@ -3,9 +3,9 @@
  * and the output for actions.
  */
 
-import type { Package } from '../../config/cluster.js';
+import type { Package } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import type { Action } from '../action.js';
-import type { Ms } from '../base/time.js';
 import type { NodeEnvironment } from '../environment.js';
 import type { UnplannedFailure } from '../health/checks/check-failure.js';
 import type { NicHealthVerdict } from '../health/interfaces/nic-state.js';

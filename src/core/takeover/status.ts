@@ -3,9 +3,10 @@
  * state of the gate.
  */
 
-import type { Package } from '../../config/cluster.js';
-import { heldNic, type Avoidance } from '../base/avoidance.js';
-import type { Ms } from '../base/time.js';
+import { heldNic, type Avoidance } from '../../base/avoidance.js';
+import type { Package } from '../../base/cluster.js';
+import { withZone } from '../../base/ip.js';
+import type { Ms } from '../../base/time.js';
 import type { NodeEnvironment } from '../environment.js';
 import { configuredNicNames } from '../health/interfaces/nic-index.js';
 import type { ClusterState } from '../membership/replication/cluster-state.js';
@@ -19,7 +20,6 @@ import type {
   PackageStatus,
   ProgramStatus,
 } from '../status.js';
-import { withZone } from '../wire/ip.js';
 import { floatingAddressesOnNic } from './floating/floating.js';
 import { gateStatus, isGateRefused } from './floating/gate-request.js';
 import { isUnanswerable } from './floating/reply-route.js';

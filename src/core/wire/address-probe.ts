@@ -7,7 +7,7 @@
  *   macs = n(1) [mac(6)]…   addresses = n(1) [address]…   address = family(1) bytes(4 or 16)
  */
 
-import { formatIp, ipBytes } from './ip.js';
+import { formatIp, ipBytes } from '../../base/ip.js';
 import { MAC_LENGTH, readMac, writeMac } from './mac.js';
 import { numberAt, putNumber } from './octet.js';
 import { PART_MAX_BYTES } from './part.js';

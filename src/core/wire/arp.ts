@@ -6,8 +6,8 @@
  * within one second of the entry's last update.)
  */
 
+import { ipBytes, readIpv4, UNSPECIFIED_V4 } from '../../base/ip.js';
 import { encodeEthernet, ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_IPV4 } from './ethernet.js';
-import { ipBytes, readIpv4, UNSPECIFIED_V4 } from './ip.js';
 import { BROADCAST_MAC, isMulticastMac, MAC_ZERO, readMac, writeMac } from './mac.js';
 
 const HARDWARE_ETHERNET = 1;

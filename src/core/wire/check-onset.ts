@@ -8,7 +8,7 @@
  *   4  milliseconds since the first attempt with that result  4
  */
 
-import type { Ms } from '../base/time.js';
+import type { Ms } from '../../base/time.js';
 import { numberAt, putNumber } from './octet.js';
 import type { HeartbeatPart } from './part.js';
 

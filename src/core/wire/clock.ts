@@ -9,9 +9,6 @@ import type { HeartbeatPart } from './part.js';
 
 export const CLOCK_PART_KIND = 5;
 
-/** The assumed upper bound, ρ, on the rate error of each node's clock. */
-export const MAX_CLOCK_RATE_ERROR = 0.001;
-
 const LENGTH = 16;
 const TIME_MAX = 2 ** 48 - 1;
 const HELD_MAX = 2 ** 32 - 1;

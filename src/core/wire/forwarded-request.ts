@@ -3,7 +3,7 @@
  * `request` and `outcome`).
  */
 
-import { isRecord } from '../base/guards.js';
+import { isRecord } from '../../base/guards.js';
 import { FIELD_TYPES, isClusterRequestName, listRequestFields } from '../io/request-fields.js';
 import { AUTHOR_MAX_LENGTH, knownRefusalCode, type OperatorAnswer, type ClusterRequest } from '../request.js';
 import { encodeJsonPart, decodeJsonPart } from './json-part.js';

@@ -1,8 +1,8 @@
 /** Encodes and decodes whole Ethernet frames with an ICMP or ICMPv6 echo message (RFC 792, RFC 4443 section 4). */
 
+import { formatIp, ipBytes, ipFamily } from '../../base/ip.js';
 import { checksum, checksumV6 } from './checksum.js';
 import { encodeEthernet, ETHERNET_HEADER_LENGTH, ETHERTYPE_IPV4, ETHERTYPE_IPV6, readEtherType } from './ethernet.js';
-import { formatIp, ipBytes, ipFamily } from './ip.js';
 import { readMac } from './mac.js';
 import { numberAt, putNumber } from './octet.js';
 

@@ -3,7 +3,7 @@
  * fields. Versions that do not know the part ignore it.
  */
 
-import { isRecord } from '../base/guards.js';
+import { isRecord } from '../../base/guards.js';
 import type { BondPortStatus, SharedBond } from '../reporting/bond-status.js';
 import type { LinkDetails, SwitchPort } from '../reporting/link-status.js';
 import { decodeJsonPart, encodeJsonPart } from './json-part.js';

@@ -5,10 +5,10 @@
  *   type 7 bits · length 9 bits · value
  */
 
-import type { Ms } from '../base/time.js';
+import { formatIp } from '../../base/ip.js';
+import type { Ms } from '../../base/time.js';
 import type { SwitchPort } from '../reporting/link-status.js';
 import { decodeEthernet } from './ethernet.js';
-import { formatIp } from './ip.js';
 import { MAC_LENGTH, readMac } from './mac.js';
 import { hexAt, numberAt } from './octet.js';
 import { sanitizeUntrustedText } from './untrusted-text.js';

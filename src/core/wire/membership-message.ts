@@ -20,7 +20,7 @@
  * The cluster state is JSON with all characters above 0x7e escaped, so that each byte is one character.
  */
 
-import { isListed } from '../base/lookup.js';
+import { isListed } from '../../base/lookup.js';
 import { hexAt, numberAt, putHex, putNumber } from './octet.js';
 import { PART_KIND, PART_MAX_BYTES, type HeartbeatPart } from './part.js';
 

@@ -3,8 +3,8 @@
  * `warning`).
  */
 
-import { isRecord } from '../base/guards.js';
-import type { Ms } from '../base/time.js';
+import { isRecord } from '../../base/guards.js';
+import type { Ms } from '../../base/time.js';
 import { PLANNED_MOVE_KINDS, LISTENER_TIMEOUT_MAX_MS, type MoveOrder } from '../request.js';
 import { encodeJsonPart, decodeJsonPart } from './json-part.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';

@@ -4,8 +4,6 @@
  * is known to come from this link.
  */
 
-import { checksumV6 } from './checksum.js';
-import { encodeEthernet, ETHERTYPE_IPV6 } from './ethernet.js';
 import {
   ALL_NODES_MULTICAST,
   formatIp,
@@ -13,7 +11,9 @@ import {
   ipBytes,
   solicitedNodeAddress,
   UNSPECIFIED_V6,
-} from './ip.js';
+} from '../../base/ip.js';
+import { checksumV6 } from './checksum.js';
+import { encodeEthernet, ETHERTYPE_IPV6 } from './ethernet.js';
 import { MAC_LENGTH, readMac, writeMac } from './mac.js';
 
 const IPV6_HEADER_LENGTH = 40;

@@ -8,10 +8,10 @@
  *   Ethernet 14 · IP 20 or 40 · ICMP 8 · token 12 · arrival 1 · padding
  */
 
-import { isRecord } from '../base/guards.js';
+import { isRecord } from '../../base/guards.js';
+import { formatIp, ipBytes, ipFamily, parseIp } from '../../base/ip.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_IPV6, readEtherType } from './ethernet.js';
 import { ECHO_LAYOUT, encodeEchoFrame, ICMP_HEADER_BYTES } from './icmp-echo.js';
-import { formatIp, ipBytes, ipFamily, parseIp } from './ip.js';
 import { decodeJsonPart, encodeJsonPart } from './json-part.js';
 import { parseMac } from './mac.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';

@@ -7,7 +7,7 @@
  *   lag in units of 10 ms 2
  */
 
-import type { Ms } from '../base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { PortFault } from '../reporting/status-details.js';
 import { numberAt, putNumber } from './octet.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';

@@ -3,7 +3,7 @@
  * is JSON: `[package, { prerequisite: digest }]`.
  */
 
-import { isRecord } from '../base/guards.js';
+import { isRecord } from '../../base/guards.js';
 import type { PackagePrerequisites } from '../input.js';
 import { encodeJsonPart, decodeJsonPart } from './json-part.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';

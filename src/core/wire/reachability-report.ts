@@ -5,7 +5,7 @@
  *   probe index in configuration order 3 · tag of the placement 2 · result 1 · lag in units of 10 ms 2
  */
 
-import type { Ms } from '../base/time.js';
+import type { Ms } from '../../base/time.js';
 import { numberAt, putNumber } from './octet.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';
 

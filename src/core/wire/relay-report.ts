@@ -3,8 +3,8 @@
  * how far the sender has come, and is repeated, so a lost or reordered one does no harm. The content is JSON.
  */
 
-import { isRecord } from '../base/guards.js';
-import type { Ms } from '../base/time.js';
+import { isRecord } from '../../base/guards.js';
+import type { Ms } from '../../base/time.js';
 import type { DrainOutcome } from '../io/relay.js';
 import { decodeJsonPart, encodeJsonPart } from './json-part.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';

@@ -5,7 +5,7 @@
  *   number 4 · since: term + 1 (6), revision (6) · text ID 16 · flags 1
  */
 
-import type { Revision } from '../configured/revision.js';
+import type { Revision } from '../../base/configured/revision.js';
 import { hexAt, numberAt, putHex, putNumber } from './octet.js';
 import { PART_KIND, type HeartbeatPart } from './part.js';
 

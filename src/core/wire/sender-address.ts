@@ -1,7 +1,7 @@
 /** Reads the IP address of the host that sent a frame. */
 
+import { formatIp } from '../../base/ip.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, ETHERTYPE_IPV4, ETHERTYPE_IPV6, readEtherType } from './ethernet.js';
-import { formatIp } from './ip.js';
 
 /** The beginning of a frame that contains the address. */
 export const SENDER_HEAD_BYTES = ETHERNET_HEADER_LENGTH + 24;

@@ -7,8 +7,8 @@
  * Any message may be lost or duplicated, so the requester retries until it has an answer.
  */
 
-import { isRecord, isText } from '../base/guards.js';
-import type { NodeConfigValidation, ConfigTextId } from '../configured/revision.js';
+import type { NodeConfigValidation, ConfigTextId } from '../../base/configured/revision.js';
+import { isRecord, isText } from '../../base/guards.js';
 import { encodeJsonPart, decodeJsonPart } from './json-part.js';
 import { hexAt, putHex } from './octet.js';
 import { PART_KIND, PART_MAX_BYTES, type HeartbeatPart } from './part.js';

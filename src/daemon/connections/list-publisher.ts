@@ -7,7 +7,7 @@ import { localAddressKey, type ConnectionKey } from '../../../drivers/linux/conn
 import { hasIpvsService } from '../../../drivers/linux/connections/ipvs.js';
 import { readTcpCounters, type TcpCounters } from '../../../drivers/linux/connections/tcp-counters.js';
 import { readConnectionKey, scanTcpSockets } from '../../../drivers/linux/netlink/sock-diag.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { forEachInTurns } from './in-turns.js';
 import { SHARED_CONNECTIONS_MAX } from './list-datagram.js';
 import type { ListTransport } from './list-transport.js';

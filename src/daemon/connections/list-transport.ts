@@ -1,7 +1,7 @@
 /** Exchanges the pages of connection lists with the other nodes, at a limited rate. */
 
-import { findPackage } from '../../core/base/lookup.js';
-import type { Ms } from '../../core/base/time.js';
+import { findPackage } from '../../base/lookup.js';
+import type { Ms } from '../../base/time.js';
 import type { Node } from '../../core/node.js';
 import { LIST_DATAGRAM, type ListPage } from './list-datagram.js';
 import { PeerChannel, type OutgoingDatagram, type PeerChannelOptions, type Recipient } from './peer-channel.js';

@@ -5,7 +5,7 @@
 
 import { localAddressKey, type ConnectionKey } from '../../../drivers/linux/connections/connection-key.js';
 import type { TickleResult } from '../../../drivers/linux/connections/tickle.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { decodeEntries } from './list-datagram.js';
 import type { ReceivedLists, StoredPage } from './received-lists.js';
 import type { ResetPackage, TicklePhase } from './reset-conditions.js';

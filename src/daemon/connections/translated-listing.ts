@@ -5,7 +5,7 @@
 
 import type { ConnectionKey } from '../../../drivers/linux/connections/connection-key.js';
 import { countTrackedFlows, scanTrackedFlows, type TrackedFlow } from '../../../drivers/linux/netlink/conntrack.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { isOpenTranslatedConnection, translatedConnections, type FindOnNode } from './translated-flows.js';
 
 /** The share of a core that listing may take. */

@@ -3,8 +3,8 @@
  * package (`placement/planned-moves/listeners.ts`), whereas here each client gets its own warning and its own time to get ready.
  */
 
+import type { Ms } from '../../base/time.js';
 import type { MoveNotification } from '../../client/protocol.js';
-import type { Ms } from '../../core/base/time.js';
 import type { MoveListenerInput } from '../../core/input.js';
 import type { PlannedMoveNotice } from '../../core/request.js';
 

@@ -1,6 +1,6 @@
 /** Looks up the groups that the configuration names, and gives each its role on the control socket. */
 
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { retryGroupLookupUntilFound } from '../../host/group.js';
 import type { DaemonAlarms } from '../alarms.js';
 import type { ControlServer } from './control-server.js';

@@ -1,7 +1,7 @@
 /** Keeps any number of status requests from occupying the engine thread, which must stay free to renew the lease. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 
 /** After each query, the next one waits this many times as long as the query took. */
 const PAUSE_FACTOR = 2;

@@ -6,9 +6,9 @@
 
 import { toolOutput } from '../../../drivers/host-tool.js';
 import { monotonicMs } from '../../../drivers/linux/runtime/wake-timer.js';
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import { batonExecutablePath } from '../../config/version.js';
-import type { Ms } from '../../core/base/time.js';
 import { preferredNode } from '../../core/placement/candidates/priorities.js';
 import type { JournalEntry } from '../../core/status.js';
 import type { FaultImpactPrediction } from '../../simulation/what-if/prediction.js';

@@ -1,10 +1,10 @@
 /** Observes the state machine in the engine thread, and reports each state that a package with hooks enters. */
 
-import type { Cluster, Package } from '../../config/cluster.js';
-import { hooksOnNode, type Hook, type HookState } from '../../config/model/hook.js';
+import type { Cluster, Package } from '../../base/cluster.js';
+import { findPackage } from '../../base/lookup.js';
+import { hooksOnNode, type Hook, type HookState } from '../../base/model/hook.js';
+import type { Ms } from '../../base/time.js';
 import type { Action } from '../../core/action.js';
-import { findPackage } from '../../core/base/lookup.js';
-import type { Ms } from '../../core/base/time.js';
 import { isJobServing } from '../../core/takeover/floating/job.js';
 import { currentHookState, isPresentOnHost, type CausedState, type ObservedNode } from './hook-state.js';
 

@@ -2,7 +2,7 @@
 
 import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { HOOK_STATES, type HookState } from '../../config/model/hook.js';
+import { HOOK_STATES, type HookState } from '../../base/model/hook.js';
 import { STORED_FORMAT } from '../../config/reading/stored-format.js';
 import { replaceFileSync } from '../../config/replace-file.js';
 import { assertKnownFormat } from '../../host/startup-error.js';

@@ -2,9 +2,9 @@
 
 import { createHash } from 'node:crypto';
 import { runConfiguredCommand } from '../../../drivers/agent/run-once.js';
-import type { Hook, HookState } from '../../config/model/hook.js';
+import type { Hook, HookState } from '../../base/model/hook.js';
+import type { Ms } from '../../base/time.js';
 import { secretArguments } from '../../config/redaction/secrets.js';
-import type { Ms } from '../../core/base/time.js';
 import { lastOutputLineAsErrorSuffix } from '../../core/reporting/journal.js';
 import type { JournalEntry } from '../../core/status.js';
 import { describeAgentOutcome } from '../../render/wording/checks.js';

@@ -1,7 +1,7 @@
 /** Derives the state that a package's hooks receive from the node's state. Nothing here influences the state machine. */
 
-import type { Package } from '../../config/cluster.js';
-import type { HookState } from '../../config/model/hook.js';
+import type { Package } from '../../base/cluster.js';
+import type { HookState } from '../../base/model/hook.js';
 import type { Node } from '../../core/node.js';
 import { findFloatingAddressOn } from '../../core/takeover/floating/floating-interfaces.js';
 import { hasReleasedAddresses } from '../connections/reset-conditions.js';

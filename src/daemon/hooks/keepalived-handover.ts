@@ -5,7 +5,7 @@
 
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Package } from '../../config/cluster.js';
+import type { Package } from '../../base/cluster.js';
 import { STORED_FORMAT } from '../../config/reading/stored-format.js';
 import { replaceFile } from '../../config/replace-file.js';
 import { parseAddress } from '../../config/values/address.js';

@@ -7,8 +7,8 @@
 
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { Ms } from '../../base/time.js';
 import { MINUTE_MS, type LinkHistory, type LinkHistoryQuery } from '../../client/link-history.js';
-import type { Ms } from '../../core/base/time.js';
 import type { PathTableStatus } from '../../core/reporting/link-status.js';
 import { Period, periodEnd } from './periods.js';
 import { queryHistory } from './query.js';

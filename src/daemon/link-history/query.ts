@@ -1,5 +1,6 @@
 /** Answers a query of the link history from the coarsest records that are fine enough for it. */
 
+import type { Ms } from '../../base/time.js';
 import {
   LINK_HISTORY_MAX_MS,
   LINK_HISTORY_MS,
@@ -11,7 +12,6 @@ import {
   type LinkHistoryPoint,
   type LinkHistoryQuery,
 } from '../../client/link-history.js';
-import type { Ms } from '../../core/base/time.js';
 import { pathKey } from '../../render/measured-paths.js';
 import { Period } from './periods.js';
 import { decodeRecord, rounded, timeOfRecord, type PathPoint } from './record.js';

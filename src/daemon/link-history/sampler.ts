@@ -1,7 +1,7 @@
 /** Turns successive tables of paths into samples of the link history. */
 
+import type { Ms } from '../../base/time.js';
 import type { LinkHistoryPoint } from '../../client/link-history.js';
-import type { Ms } from '../../core/base/time.js';
 import type { PathTableStatus } from '../../core/reporting/link-status.js';
 import { measuredPaths, pathKey, ProbeCounters } from '../../render/measured-paths.js';
 import type { PathPoint } from './record.js';

@@ -6,9 +6,9 @@
 import { constants } from 'node:fs';
 import { appendFile, mkdir, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { Ms } from '../../base/time.js';
 import { DAY_MS, HOUR_MS, LINK_HISTORY_MAX_MS, MINUTE_MS } from '../../client/link-history.js';
 import { MIB, readRegularFile } from '../../config/reading/bounded-file.js';
-import type { Ms } from '../../core/base/time.js';
 import { periodEnd } from './periods.js';
 import { decodeRecord, timeOfRecord } from './record.js';
 

@@ -3,7 +3,7 @@
 import { fstatSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
 import bunyan from 'bunyan';
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import type { JournalLine } from '../../core/reporting/daemon-status.js';
 import { formatLogLine, type LogRecord } from './log-line.js';
 import { SYSLOG_PRIORITY, eventPriority } from './log-priority.js';

@@ -9,8 +9,8 @@ import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { finished, Writable } from 'node:stream';
 import { createStream, type Options, type RotatingFileStream } from 'rotating-file-stream';
+import type { Ms } from '../../base/time.js';
 import { READ_WITHOUT_WAITING } from '../../config/reading/bounded-file.js';
-import type { Ms } from '../../core/base/time.js';
 
 const RETRY_AFTER_MS: Ms = 5000;
 /** If more than this many characters are waiting to be written, the oldest lines are dropped. */

@@ -1,7 +1,7 @@
 /** Answers a load balancer's health probes on one TCP port. It never parses what a client sends. */
 
 import { createServer, type Server, type Socket } from 'node:net';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 
 const RESPONSE = 'HTTP/1.1 200 OK\r\nContent-Length: 0\r\nConnection: close\r\n\r\n';
 /** Beyond this number, the oldest connection is closed, so that idle clients cannot lock the load balancer out. */

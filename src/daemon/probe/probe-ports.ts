@@ -4,8 +4,8 @@
  * itself hangs, the gate drops the port's packets when the lease expires.
  */
 
-import type { Cluster, Package } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Cluster, Package } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import type { Node } from '../../core/node.js';
 import { floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 import { isGateOpenFor, usesGate } from '../../core/takeover/floating/gate-request.js';

@@ -1,6 +1,6 @@
 /** Gives commands the configuration with which batond would start if the file on disk is invalid or missing (rule F8). */
 
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { parseCluster, readClusterFile } from '../../config/parse.js';
 import { ClusterFileError } from '../../config/problem.js';
 import { readStoredConfig } from './stored-config.js';

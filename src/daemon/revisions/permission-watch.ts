@@ -1,7 +1,7 @@
 /** Watches the permissions of the configuration file and its scripts, for the alarm `file-unsafe`. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { checkFilePermissions, describeUnsafeFile } from '../../host/trust/unsafe-files.js';
 
 const CHECK_INTERVAL_MS = 10_000;

@@ -1,7 +1,7 @@
 /** Keeps other users from reading the credentials in a configuration file that has been applied. */
 
 import { chmod, stat } from 'node:fs/promises';
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { listCredentials } from '../../config/redaction/secrets.js';
 import { replaceFile } from '../../config/replace-file.js';
 

@@ -5,10 +5,10 @@
 
 import { mkdir, readdir, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
+import { configTextId, withRollbackFromLog, type RevisionRecord } from '../../base/configured/revision-record.js';
+import type { ConfigTextId } from '../../base/configured/revision.js';
 import { readRegularFile, readRegularFileSync } from '../../config/reading/bounded-file.js';
 import { replaceFile } from '../../config/replace-file.js';
-import { configTextId, withRollbackFromLog, type RevisionRecord } from '../../core/configured/revision-record.js';
-import type { ConfigTextId } from '../../core/configured/revision.js';
 
 const RECORD = 'record.json';
 /** A configuration text that belongs to no revision is kept this long, because it may be about to be applied. */

@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { configTextId, rollbackOfText, type RevisionRecord } from '../../core/configured/revision-record.js';
+import { configTextId, rollbackOfText, type RevisionRecord } from '../../base/configured/revision-record.js';
 import type { AlarmFacts } from '../../core/reporting/alarm.js';
 import { runConfigReaderProcess, type ParsedConfigFile } from '../startup/reader.js';
 import type { PreflightResult } from '../startup/startup-config.js';

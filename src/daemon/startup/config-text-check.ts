@@ -3,13 +3,13 @@
  * reader process.
  */
 
+import type { Cluster } from '../../base/cluster.js';
+import type { NodeConfigValidation } from '../../base/configured/revision.js';
 import { computeConfigChange, whyChangeIsRefused } from '../../config/change.js';
-import type { Cluster } from '../../config/cluster.js';
 import { parseClusterFile } from '../../config/parse.js';
 import { ClusterFileError, describeCheckErrors } from '../../config/problem.js';
 import { textWithoutSecrets } from '../../config/redaction/redacted-config.js';
 import { findNewUnguardedDisks, unguardedDiskFinding } from '../../config/rules/shared-disk.js';
-import type { NodeConfigValidation } from '../../core/configured/revision.js';
 import { allHostFindings } from '../../host/host-check-result.js';
 import { checkHost } from '../../host/host-check.js';
 import { whyConfigIsNotAdmitted } from '../revisions/admission.js';

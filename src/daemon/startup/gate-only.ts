@@ -4,7 +4,7 @@
  */
 
 import { GateTableWriter } from '../../../drivers/linux/gate/gatekeeper.js';
-import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import type { Cluster, ClusterNode } from '../../base/cluster.js';
 import { ClusterFileError } from '../../config/problem.js';
 import { floatingAddressStrings } from '../../core/takeover/floating/floating-address.js';
 import { gateScope } from '../../core/takeover/floating/floating-interfaces.js';

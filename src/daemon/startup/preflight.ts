@@ -8,19 +8,19 @@ import { accessSync, constants, existsSync, statSync } from 'node:fs';
 import { connect } from 'node:net';
 import { dirname, join } from 'node:path';
 import { STATE_FILE } from '../../../drivers/linux/storage/state-store.js';
-import { SOCKET_NAME } from '../../client/protocol.js';
-import type { Cluster, ClusterNode } from '../../config/cluster.js';
-import { KeyError, readClusterKeys } from '../../config/key.js';
-import { checkWorldReadableSecrets } from '../../config/redaction/secrets.js';
-import { mayRunOnTwoNodes } from '../../config/rules/shared-disk.js';
-import { shellWord } from '../../config/shell-quote.js';
+import type { Cluster, ClusterNode } from '../../base/cluster.js';
+import { packagesWithPrograms } from '../../base/configured/package-programs.js';
 import {
   initialRevisionRecord,
   configTextId,
   type RevisionRecord,
   selectStartupConfig,
-} from '../../core/configured/revision-record.js';
-import { packagesWithPrograms } from '../../core/placement/programs.js';
+} from '../../base/configured/revision-record.js';
+import { SOCKET_NAME } from '../../client/protocol.js';
+import { KeyError, readClusterKeys } from '../../config/key.js';
+import { checkWorldReadableSecrets } from '../../config/redaction/secrets.js';
+import { mayRunOnTwoNodes } from '../../config/rules/shared-disk.js';
+import { shellWord } from '../../config/shell-quote.js';
 import { makeFolder } from '../../host/folder.js';
 import { checkHostInterfaces } from '../../host/host-findings.js';
 import type { HostNic } from '../../host/host.js';

@@ -1,8 +1,8 @@
 /** batond's client for the short-lived process that parses files for it (reader-process.ts). */
 
 import { fork } from 'node:child_process';
-import type { Cluster, ClusterNode } from '../../config/cluster.js';
-import type { ConfigChangeImpact, ConfigReadResult } from '../../core/configured/revision.js';
+import type { Cluster, ClusterNode } from '../../base/cluster.js';
+import type { ConfigChangeImpact, ConfigReadResult } from '../../base/configured/revision.js';
 import type { FenceAgentCheckResult } from '../../host/quorum/fence-readiness.js';
 import { StartupError } from '../../host/startup-error.js';
 import { BUNDLE_LOADER_PATH } from '../bundled.js';

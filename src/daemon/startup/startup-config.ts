@@ -4,10 +4,10 @@
  */
 
 import { existsSync } from 'node:fs';
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
+import { configTextId, rollbackOfText } from '../../base/configured/revision-record.js';
+import { restartProblems, type ConfigRollback, type Draft } from '../../base/configured/revision.js';
 import { describeDraft, isChangedAlone, ownAddresses } from '../../config/draft.js';
-import { configTextId, rollbackOfText } from '../../core/configured/revision-record.js';
-import { restartProblems, type ConfigRollback, type Draft } from '../../core/configured/revision.js';
 import { listHostNics, type HostNic } from '../../host/host.js';
 import { StartupError } from '../../host/startup-error.js';
 import { readAcceptedConfig } from '../revisions/accepted-config.js';

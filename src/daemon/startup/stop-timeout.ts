@@ -9,8 +9,8 @@
 import { mkdirSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { ownUnit } from '../../../drivers/keeper/systemd-unit.js';
+import type { Ms } from '../../base/time.js';
 import { replaceFileSync } from '../../config/replace-file.js';
-import type { Ms } from '../../core/base/time.js';
 import { isSystemdService, notifySystemd } from './systemd-notify.js';
 
 /** A stop that ends sooner writes no drop-in, so systemctl has no reason to warn about a changed unit. */

@@ -2,7 +2,7 @@
 
 import { AF, openSocket, SOCK } from '../../../drivers/linux/native/socket.js';
 import { writeU16 } from '../../../drivers/linux/netlink/host-order.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 
 /**
  * The delay before exiting after a failed start, which slows down systemd's retries. Such a delay would be too long

@@ -3,7 +3,7 @@
  * keep it busy nor crowd out the nodes. Addresses only set priorities, and never replace authentication.
  */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 
 /** There is room for the idle connections of 16 nodes, and for commands. */
 export const CONNECTIONS_MAX = 128;

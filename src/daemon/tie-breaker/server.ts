@@ -13,9 +13,9 @@ import {
   type Identity,
   type Refusal,
 } from '../../../drivers/arbiter/tie-breaker/protocol.js';
+import type { Ms } from '../../base/time.js';
 import { readFailureReason } from '../../config/reading/bounded-file.js';
 import type { TieBreakerCredentials } from '../../config/tie-breaker-credentials.js';
-import type { Ms } from '../../core/base/time.js';
 import { StartupError } from '../../host/startup-error.js';
 import { Admission } from './admission.js';
 import { RECORD_FILE_NAME, RegisterStore } from './store.js';

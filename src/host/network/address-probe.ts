@@ -3,10 +3,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { AF, openSocket, packetAddress, SOCK } from '../../../drivers/linux/native/socket.js';
 import { PacketSocket } from '../../../drivers/linux/sockets/packet-socket.js';
+import { linkLocalAddressOfMac } from '../../base/ip.js';
 import { prefixContains } from '../../config/values/address.js';
 import { arpProbe, arpRequest, decodeArp } from '../../core/wire/arp.js';
 import { decodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../core/wire/ethernet.js';
-import { linkLocalAddressOfMac } from '../../core/wire/ip.js';
 import { decodeNdp, neighborProbeFrame, neighborSolicitationFrame } from '../../core/wire/ndp.js';
 import type { HostNic } from '../host.js';
 

@@ -1,6 +1,6 @@
 /** Pure functions that build the shell command for removing one address, and no other, from a NIC. */
 
-import { samePrefix } from '../../core/wire/ip.js';
+import { samePrefix } from '../../base/ip.js';
 import type { HostAddress, HostNic } from '../host.js';
 
 export function formatHostAddress({ address, prefixLength }: HostAddress): string {

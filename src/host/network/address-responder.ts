@@ -2,9 +2,9 @@
 
 import { AF, openSocket, packetAddress, SOCK } from '../../../drivers/linux/native/socket.js';
 import { PacketSocket } from '../../../drivers/linux/sockets/packet-socket.js';
+import { multicastMacAddress, solicitedNodeAddress } from '../../base/ip.js';
 import { arpReply, decodeArp, gratuitousArpRequest, isGratuitousArp } from '../../core/wire/arp.js';
 import { decodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../core/wire/ethernet.js';
-import { multicastMacAddress, solicitedNodeAddress } from '../../core/wire/ip.js';
 import { decodeNdp, neighborAdvertisementReply, unsolicitedAdvertisement } from '../../core/wire/ndp.js';
 import { readFileOrNull } from '../host-files.js';
 import type { HostNic } from '../host.js';

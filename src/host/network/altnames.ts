@@ -1,6 +1,6 @@
 /** Pure functions for NICs that the configuration or a tool refers to by an altname (`ip link property`). */
 
-import type { ClusterNode } from '../../config/cluster.js';
+import type { ClusterNode } from '../../base/cluster.js';
 import type { HostNic } from '../host.js';
 import type { NicFinding } from './nic-finding.js';
 

@@ -5,8 +5,8 @@
 
 import { createSocket } from 'node:dgram';
 import { encodeDnsQuery } from '../../../drivers/agent/dns-check.js';
-import type { Cluster, ClusterNode, IpPrefix, Package } from '../../config/cluster.js';
-import { endpointOfCheck } from '../../config/model/check-endpoint.js';
+import type { Cluster, ClusterNode, IpPrefix, Package } from '../../base/cluster.js';
+import { endpointOfCheck } from '../../base/model/check-endpoint.js';
 import { prefixContains } from '../../config/values/address.js';
 import type { HostFinding } from '../finding.js';
 import { readFileOrNull } from '../host-files.js';

@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { runTool } from '../../../drivers/host-tool.js';
 import type { GateConfig } from '../../../drivers/linux/gate/gate-port.js';
 import type { GateTrialResult } from '../../../drivers/linux/gate/trial.js';
-import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import type { Cluster, ClusterNode } from '../../base/cluster.js';
 import { gateScope } from '../../core/takeover/floating/floating-interfaces.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
 import { detectConfinement, onTheHost, type Confinement } from '../container.js';

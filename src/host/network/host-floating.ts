@@ -3,14 +3,14 @@
  * as the configured ones.
  */
 
-import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
-import { isRoutedNet } from '../../core/configured/routed.js';
+import type { Cluster, ClusterNode, NodeNet } from '../../base/cluster.js';
+import { isRoutedNet } from '../../base/configured/routed.js';
+import { samePrefix } from '../../base/ip.js';
 import {
   floatingAddressesOfPackage,
   type FloatingAddress,
   findFloatingAddress,
 } from '../../core/takeover/floating/floating-address.js';
-import { samePrefix } from '../../core/wire/ip.js';
 import type { HostNic } from '../host.js';
 import type { NicFinding } from './nic-finding.js';
 

@@ -1,9 +1,9 @@
 /** Finds the virtual IPs that keepalived is serving on this host, which baton must neither block nor remove. */
 
-import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import type { Cluster, ClusterNode } from '../../base/cluster.js';
+import { withZone } from '../../base/ip.js';
 import type { FloatingAddress } from '../../core/takeover/floating/floating-address.js';
 import { findFloatingAddressOn, type NodeConfig } from '../../core/takeover/floating/floating-interfaces.js';
-import { withZone } from '../../core/wire/ip.js';
 import type { HostAddress, HostNic } from '../host.js';
 import { listKeepalivedProcesses, runsVrrp } from '../keepalived-processes.js';
 import { readGatedAddresses } from './host-gate.js';

@@ -3,7 +3,7 @@
  * to.
  */
 
-import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
+import type { Cluster, ClusterNode, NodeNet } from '../../base/cluster.js';
 import type { HostNic } from '../host.js';
 import type { NicFinding } from './nic-finding.js';
 

@@ -6,7 +6,7 @@
  */
 
 import { toolOutput } from '../../../drivers/host-tool.js';
-import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import type { Cluster, ClusterNode } from '../../base/cluster.js';
 import { derivePlaceholderMac } from '../../core/wire/mac.js';
 import type { HostFinding } from '../finding.js';
 import type { HostNic } from '../host.js';

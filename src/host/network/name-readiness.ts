@@ -4,7 +4,7 @@
  */
 
 import { lookup } from 'node:dns/promises';
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import type { HostFinding } from '../finding.js';
 
 export type DnsNameFinding = HostFinding<'warning'>;

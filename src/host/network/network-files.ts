@@ -4,10 +4,10 @@
  */
 
 import { join } from 'node:path';
-import type { Cluster } from '../../config/cluster.js';
-import { isRoutedNet } from '../../core/configured/routed.js';
+import type { Cluster } from '../../base/cluster.js';
+import { isRoutedNet } from '../../base/configured/routed.js';
+import { isLinkLocal } from '../../base/ip.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
-import { isLinkLocal } from '../../core/wire/ip.js';
 import type { HostFinding } from '../finding.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';
 import type { HostNic } from '../host.js';

@@ -2,8 +2,8 @@
 
 import { readdirSync, readlinkSync } from 'node:fs';
 import { heartbeatAddresses } from '../../../drivers/linux/sockets/heartbeat-sockets.js';
-import type { Cluster, ClusterNode } from '../../config/cluster.js';
-import { formatIp } from '../../core/wire/ip.js';
+import type { Cluster, ClusterNode } from '../../base/cluster.js';
+import { formatIp } from '../../base/ip.js';
 import type { HostFinding } from '../finding.js';
 import { readFileOrNull } from '../host-files.js';
 

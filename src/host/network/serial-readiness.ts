@@ -2,7 +2,7 @@
 
 import { accessSync, constants, statSync } from 'node:fs';
 import { findSerialDeviceUser } from '../../../drivers/linux/serial/device.js';
-import type { ClusterNode } from '../../config/cluster.js';
+import type { ClusterNode } from '../../base/cluster.js';
 import { shellWord } from '../../config/shell-quote.js';
 import type { HostFinding } from '../finding.js';
 

@@ -1,6 +1,6 @@
 /** Tells whether an agent's complaint is about a virtual IP that only the package's active node has. */
 
-import type { Package, PackageProgram } from '../../config/cluster.js';
+import type { Package, PackageProgram } from '../../base/cluster.js';
 import { resourcesInStartOrder } from '../../config/rules/storage-order.js';
 import { parseAddress } from '../../config/values/address.js';
 import { isOnThisHost } from './route-sources.js';

@@ -1,7 +1,7 @@
 /** Finds the parameters that work under Pacemaker, but not under baton. */
 
 import { isProgramInPath } from '../../../drivers/program.js';
-import type { Package, PackageProgram } from '../../config/cluster.js';
+import type { Package, PackageProgram } from '../../base/cluster.js';
 import { addressesIn } from './absent-address.js';
 import { findFirstListen } from './apache-config.js';
 import type { ProgramFinding } from './program-finding.js';

@@ -6,7 +6,7 @@
 import { existsSync, readlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { runToolSync } from '../../../drivers/host-tool.js';
-import type { PackageProgram } from '../../config/cluster.js';
+import type { PackageProgram } from '../../base/cluster.js';
 import { isOcfTrue } from '../../config/rules/nfs-rules.js';
 import { shellWord } from '../../config/shell-quote.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';

@@ -6,13 +6,13 @@ import { getCommandLauncher, isSystemdRunning } from '../../../drivers/agent/lau
 import { runConfiguredCommand } from '../../../drivers/agent/run-once.js';
 import { isUnknownUserRefusal } from '../../../drivers/agent/user.js';
 import { keeperExecutablePath } from '../../../drivers/keeper/unit.js';
-import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import type { Cluster, ClusterNode } from '../../base/cluster.js';
+import { commandOfCheck } from '../../base/configured/check-kinds.js';
+import { programsInStartOrder } from '../../base/configured/package-programs.js';
+import { hooksOnNode } from '../../base/model/hook.js';
+import { commandOfReceiver } from '../../base/model/notification.js';
+import type { Ms } from '../../base/time.js';
 import { configuredChecks } from '../../config/configured-checks.js';
-import { hooksOnNode } from '../../config/model/hook.js';
-import { commandOfReceiver } from '../../config/model/notification.js';
-import type { Ms } from '../../core/base/time.js';
-import { commandOfCheck } from '../../core/configured/check-kinds.js';
-import { programsInStartOrder } from '../../core/placement/programs.js';
 import type { HostFinding } from '../finding.js';
 import { noexecFix } from './noexec-fix.js';
 

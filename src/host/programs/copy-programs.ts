@@ -5,7 +5,7 @@
 
 import { runCommandInSandbox } from '../../../drivers/agent/run-once.js';
 import { whyProgramIsUnsafeToRun } from '../../../drivers/agent/trust.js';
-import type { CopyJob } from '../../config/model/copy-job.js';
+import type { CopyJob } from '../../base/model/copy-job.js';
 import { secretArguments } from '../../config/redaction/secrets.js';
 
 const PRECONDITION_TIMEOUT_MS = 60_000;

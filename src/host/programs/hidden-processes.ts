@@ -1,9 +1,9 @@
 /** Finds the `process` checks that cannot work, because /proc hides other processes from batond. */
 
 import { findProcessHiding } from '../../../drivers/agent/process-hiding.js';
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
+import { processNameOfCheck } from '../../base/configured/check-kinds.js';
 import { configuredChecks } from '../../config/configured-checks.js';
-import { processNameOfCheck } from '../../core/configured/check-kinds.js';
 import type { AlarmFacts, ProcessHiding } from '../../core/reporting/alarm.js';
 import { describeProcessHiding } from '../../render/wording/process-hiding.js';
 import type { CommandFinding } from './command-readiness.js';

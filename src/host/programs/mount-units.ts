@@ -1,6 +1,7 @@
 /** Judges the mount units of packages that are not exclusive, whose disks the configuration does not name. */
 
-import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import type { Cluster, ClusterNode } from '../../base/cluster.js';
+import { programsInStartOrder } from '../../base/configured/package-programs.js';
 import {
   describeUnguardedDisk,
   isUnguardedMount,
@@ -8,7 +9,6 @@ import {
   UNGUARDED_DISK_FIX,
   type Mount,
 } from '../../config/rules/shared-disk.js';
-import { programsInStartOrder } from '../../core/placement/programs.js';
 import { readFileOrNull } from '../host-files.js';
 import { valuesOf } from '../systemd-file.js';
 import type { ProgramFinding } from './program-finding.js';

@@ -3,7 +3,7 @@
  * agent, the metadata and the script can only suggest a problem, so the result is a warning.
  */
 
-import type { PackageProgram } from '../../config/cluster.js';
+import type { PackageProgram } from '../../base/cluster.js';
 import type { ProgramFinding } from './program-finding.js';
 
 const NEED_PACEMAKER = [

@@ -5,12 +5,12 @@
 
 import { expectedRefusalOf, whyProgramCannotRun } from '../../../drivers/agent/expected-refusal.js';
 import { programPathOnThisHost } from '../../../drivers/agent/program-path.js';
-import type { Cluster, ClusterNode, Package } from '../../config/cluster.js';
+import type { Cluster, ClusterNode, Package } from '../../base/cluster.js';
+import { commandOfCheck } from '../../base/configured/check-kinds.js';
+import { programsInStartOrder } from '../../base/configured/package-programs.js';
+import { hooksOnNode } from '../../base/model/hook.js';
 import { configuredChecks } from '../../config/configured-checks.js';
-import { hooksOnNode } from '../../config/model/hook.js';
 import { shellWord } from '../../config/shell-quote.js';
-import { commandOfCheck } from '../../core/configured/check-kinds.js';
-import { programsInStartOrder } from '../../core/placement/programs.js';
 import { prerequisiteDigest, packagePrerequisites, describePrerequisite } from '../prerequisites.js';
 import { checkMountUnits } from './mount-units.js';
 import { noexecFix } from './noexec-fix.js';

@@ -1,11 +1,11 @@
 /** Checks that this host understands the packages' routes, and has the interfaces and the gateways that they name. */
 
 import { toolOutput } from '../../../drivers/host-tool.js';
-import type { Cluster, ClusterNode, Package } from '../../config/cluster.js';
+import type { Cluster, ClusterNode, Package } from '../../base/cluster.js';
+import { isLinkLocal, samePrefix } from '../../base/ip.js';
 import { routeOfResource } from '../../config/host-commands.js';
 import { parseAddress } from '../../config/values/address.js';
 import { parseRoute, type NextHop } from '../../config/values/route.js';
-import { isLinkLocal, samePrefix } from '../../core/wire/ip.js';
 import { listHostNics, type HostNic } from '../host.js';
 import type { ProgramFinding } from './program-finding.js';
 import { routeSourcesOf } from './route-sources.js';

@@ -1,7 +1,7 @@
 /** Asks `ip` whether it understands the routes of a package. This needs no privileges, and changes no route. */
 
 import { runTool } from '../../../drivers/host-tool.js';
-import type { Package } from '../../config/cluster.js';
+import type { Package } from '../../base/cluster.js';
 import { routeOfResource } from '../../config/host-commands.js';
 import { parseRoute } from '../../config/values/route.js';
 import type { ProgramFinding } from './program-finding.js';

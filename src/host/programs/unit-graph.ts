@@ -1,7 +1,7 @@
 /** Reads unit properties from systemd, and follows the dependencies by which one unit starts another. */
 
 import { runCommandInSandbox } from '../../../drivers/agent/run-once.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 
 const ANSWERS_WITHIN_MS: Ms = 10_000;
 const STARTS = ['Wants', 'Requires', 'BindsTo', 'Upholds', 'Triggers'];

@@ -2,10 +2,11 @@
 
 import { lstatSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Package, PackageProgram } from '../../config/cluster.js';
+import type { Package, PackageProgram } from '../../base/cluster.js';
+import { programsInStartOrder } from '../../base/configured/package-programs.js';
+import type { Ms } from '../../base/time.js';
 import { shellWord } from '../../config/shell-quote.js';
-import type { Ms } from '../../core/base/time.js';
-import { programsInStartOrder, programTimeoutMs } from '../../core/placement/programs.js';
+import { programTimeoutMs } from '../../core/placement/programs.js';
 import { lastOutputLineAsErrorSuffix } from '../../core/reporting/journal.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../host-files.js';
 import type { ProgramFinding } from './program-finding.js';

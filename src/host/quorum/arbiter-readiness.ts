@@ -3,8 +3,8 @@
 import { X509Certificate } from 'node:crypto';
 import { accessSync, constants } from 'node:fs';
 import type { EtcdFailure } from '../../../drivers/arbiter/etcd-errors.js';
-import type { Arbiter, Cluster } from '../../config/cluster.js';
-import { configuredArbiter } from '../../config/model/arbiter.js';
+import type { Arbiter, Cluster } from '../../base/cluster.js';
+import { configuredArbiter } from '../../base/model/arbiter.js';
 import { PEM_FILE_MAX_BYTES, readRegularFileSync } from '../../config/reading/bounded-file.js';
 import type { ArbiterFinding } from './arbiter-finding.js';
 

@@ -1,8 +1,8 @@
 /** Finds the names that baton must resolve before it starts a package, and that only one of its packages can resolve. */
 
-import type { Cluster, FenceAgent } from '../../config/cluster.js';
+import type { Cluster, FenceAgent } from '../../base/cluster.js';
+import { arbiterHosts } from '../../base/configured/arbiter-location.js';
 import { parseAddress } from '../../config/values/address.js';
-import { arbiterHosts } from '../../core/configured/arbiter-location.js';
 import { floatingAddressStrings } from '../../core/takeover/floating/floating-address.js';
 import { readFileOrNull } from '../host-files.js';
 import type { DnsNameFinding } from '../network/name-readiness.js';

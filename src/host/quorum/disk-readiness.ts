@@ -9,8 +9,8 @@ import {
   type ArbiterDiskSpec,
 } from '../../../drivers/arbiter/disk/preparation.js';
 import { runTool } from '../../../drivers/host-tool.js';
-import type { Cluster } from '../../config/cluster.js';
-import { configuredArbiter } from '../../config/model/arbiter.js';
+import type { Cluster } from '../../base/cluster.js';
+import { configuredArbiter } from '../../base/model/arbiter.js';
 import { clusterStateBytesMax } from '../../core/membership/replication/cluster-state-size.js';
 import type { HostFinding } from '../finding.js';
 

@@ -1,12 +1,12 @@
 /** Checks one configured fence agent against the agent's own metadata. */
 
 import type { AgentMetadata, AgentParameter } from '../../../drivers/agent/metadata.js';
-import type { Cluster, FenceAgent } from '../../config/cluster.js';
+import type { Cluster, FenceAgent } from '../../base/cluster.js';
+import { fenceAgentName } from '../../base/configured/fence-agents.js';
+import { isSecret } from '../../base/configured/secret.js';
 import { unknownNameMessage } from '../../config/problem.js';
-import { isSecret } from '../../core/configured/secret.js';
 import type { FenceAgentMetadata } from '../../core/input.js';
 import {
-  fenceAgentName,
   fenceAgentsForNode,
   canUnfenceRemotely,
   fenceAgentEffectOnAddresses,

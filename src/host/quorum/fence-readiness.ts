@@ -5,11 +5,11 @@
 
 import { expectedRefusalOf, type ExpectedRefusal } from '../../../drivers/agent/expected-refusal.js';
 import { readMetadata, type AgentMetadata } from '../../../drivers/agent/metadata.js';
-import type { Cluster, FenceAgent } from '../../config/cluster.js';
+import type { Cluster, FenceAgent } from '../../base/cluster.js';
+import { fenceAgentName } from '../../base/configured/fence-agents.js';
 import { redactParameters } from '../../config/redaction/secrets.js';
 import type { FenceAgentMetadata } from '../../core/input.js';
 import {
-  fenceAgentName,
   fenceAgentPath,
   effectiveFenceAction,
   fenceAgentTimeoutMs,

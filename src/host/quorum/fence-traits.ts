@@ -4,7 +4,7 @@
  */
 
 import type { AgentMetadata } from '../../../drivers/agent/metadata.js';
-import type { FenceAgent } from '../../config/cluster.js';
+import type { FenceAgent } from '../../base/cluster.js';
 import type { FenceAgentMetadata } from '../../core/input.js';
 
 /**

@@ -1,8 +1,8 @@
 /** Finds a tie-breaker that runs on this node, even under an address or a name that the file does not give the node. */
 
-import type { Cluster } from '../../config/cluster.js';
-import { configuredArbiter } from '../../config/model/arbiter.js';
-import { hasVotingArbiter } from '../../core/configured/arbiter-location.js';
+import type { Cluster } from '../../base/cluster.js';
+import { hasVotingArbiter } from '../../base/configured/arbiter-location.js';
+import { configuredArbiter } from '../../base/model/arbiter.js';
 import { listHostNics } from '../host.js';
 import { lookUp, type DnsNameFinding } from '../network/name-readiness.js';
 

@@ -6,12 +6,12 @@ import {
   unreadableRecordFailure,
   type TieBreakerFailure,
 } from '../../../drivers/arbiter/tie-breaker/failures.js';
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
+import { configuredArbiter } from '../../base/model/arbiter.js';
+import type { Ms } from '../../base/time.js';
 import { KeyError, keyId, readClusterKeys } from '../../config/key.js';
-import { configuredArbiter } from '../../config/model/arbiter.js';
 import { JOIN_COMMAND } from '../../config/tie-breaker-credentials.js';
 import type { TieBreakerAddress } from '../../config/values/tie-breaker-address.js';
-import type { Ms } from '../../core/base/time.js';
 import type { ArbiterFinding } from './arbiter-finding.js';
 
 const ANSWERS_WITHIN_MS: Ms = 3000;

@@ -1,6 +1,6 @@
 /** Reports a configuration file or script that other users can change, and decides which commands are refused for it. */
 
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { describeSettings, privilegedSettings, type PrivilegedSetting } from '../../config/privileged-settings.js';
 import type { HostFinding } from '../finding.js';
 import { findCommandScripts } from './command-scripts.js';

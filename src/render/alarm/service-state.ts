@@ -1,6 +1,6 @@
 /** Reads each package's record of availability from the status of one node, and maps it to the verdict that people see. */
 
-import { memoizeByObject } from '../../core/base/computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import { formatPackageLabel, namesForLabel } from '../../core/placement/reporting/wording.js';
 import {
   assessAvailability,

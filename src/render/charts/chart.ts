@@ -3,7 +3,7 @@
  * scroll if needed.
  */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { markup, type Markup } from '../html/markup.js';
 import type { TimelineLane, LaneGroup, LaneSegment } from './lane.js';
 import { assignNonOverlappingMarkerRows, timeAxis, type TimeAxis } from './time-axis.js';

@@ -1,6 +1,6 @@
 /** Formats times and durations for bars and tables. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 
 /** Formats a duration, such as `0.4 ms`, `17.2 ms`, `1001 ms` or `12.4 s`. */
 export function formatDurationLabel(span: Ms): string {

@@ -3,7 +3,7 @@
  * bars.
  */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { PaletteColorName } from '../html/palette.js';
 
 export interface LaneSegment {

@@ -1,6 +1,6 @@
 /** Defines what the lanes of a node are drawn from. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { JournalEntry } from '../../core/status.js';
 
 export type NodeLogEntry = JournalEntry & { node: string };

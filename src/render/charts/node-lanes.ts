@@ -3,7 +3,7 @@
  * peers and alarms.
  */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { nicStateLabel, nodeStateLabel } from '../events/states.js';
 import type { PaletteColorName } from '../html/palette.js';
 import { LaneSegmentBuilder, type TimelineLane, type LaneGroup } from './lane.js';

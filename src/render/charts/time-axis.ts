@@ -1,7 +1,7 @@
 /** Builds the chart's time axis: its scale, its ticks, and rows for the step flags so that they do not overlap. */
 
 import { scaleLinear } from 'd3-scale';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { formatScenarioTime } from './format-time.js';
 
 export interface TimeAxis {

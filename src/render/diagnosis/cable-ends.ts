@@ -1,6 +1,6 @@
 /** Relates the two ends of a heartbeat cable. Each end loses its carrier when the server at the other one is off. */
 
-import type { CableEnd } from '../../core/configured/heartbeat-cables.js';
+import type { CableEnd } from '../../base/configured/heartbeat-cables.js';
 import type { NicCondition, NodeStatus } from '../../core/status.js';
 import { networksDown } from '../alarm/service-state.js';
 

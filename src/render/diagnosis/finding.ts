@@ -1,6 +1,6 @@
 /** Defines a single problem of the cluster, before it is connected to its causes and consequences. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { Fix } from '../alarm/fix.js';
 import type { Fact } from './fact.js';
 

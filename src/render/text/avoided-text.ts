@@ -1,6 +1,6 @@
 /** Formats what baton avoids for `baton why`. */
 
-import type { Avoidance } from '../../core/base/avoidance.js';
+import type { Avoidance } from '../../base/avoidance.js';
 import type { NodeStatus } from '../../core/status.js';
 import { describeAvoidance } from '../wording/avoidances.js';
 import { formatTimeSpan } from './words.js';

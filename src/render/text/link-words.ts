@@ -1,6 +1,6 @@
 /** Formats the measurements and details of links, for both the terminal and the web console. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { LinkDetails, SwitchPort } from '../../core/reporting/link-status.js';
 import { formatCount } from './words.js';
 

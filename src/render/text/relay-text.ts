@@ -1,6 +1,6 @@
 /** Describes a drain and its result, and why the planned moves of a package are not relayed. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { DrainOutcome } from '../../core/io/relay.js';
 import type { PackageStatus } from '../../core/status.js';
 import { formatCount, formatTimeSpan } from './words.js';

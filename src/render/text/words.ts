@@ -1,6 +1,6 @@
 /** Formats numbers and durations for display. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 
 /** Formats a duration, for example as `340 ms`, `12 s`, `3 min 5 s`, `2 h 10 min` or `4 d 3 h`. */
 export function formatTimeSpan(ms: Ms): string {

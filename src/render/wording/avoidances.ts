@@ -1,6 +1,6 @@
 /** Words what baton avoids, as a phrase that can follow "avoids". */
 
-import type { Avoidance } from '../../core/base/avoidance.js';
+import type { Avoidance } from '../../base/avoidance.js';
 
 const PHRASES: Record<Avoidance['cause'], (avoidance: Avoidance) => string> = {
   'program-failed': (it) => `node ${it.node} for ${it.package}, after a program failure`,

@@ -1,8 +1,8 @@
 /** Describes checks, their failures and the ends of commands. */
 
-import type { CheckTarget } from '../../config/cluster.js';
-import type { CheckEndpoint } from '../../config/model/check-endpoint.js';
-import { redactUrlQuery } from '../../core/configured/secret.js';
+import type { CheckTarget } from '../../base/cluster.js';
+import { redactUrlQuery } from '../../base/configured/secret.js';
+import type { CheckEndpoint } from '../../base/model/check-endpoint.js';
 import type { AgentOutcome, CheckFailure, ProgramRun } from '../../core/input.js';
 import { OCF_EXIT_CODE_TEXTS, preferOcfExitReason } from '../../core/placement/ocf.js';
 import { lastOutputLineAsErrorSuffix } from '../../core/reporting/journal.js';

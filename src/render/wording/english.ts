@@ -1,6 +1,6 @@
 /** Collects the sentences that the state machine puts into its status, its event log and its answers. */
 
-import { memoizeByObject } from '../../core/base/computed-once.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import type { Wording } from '../../core/reporting/wording.js';
 import { alarmWords } from '../alarm/catalog.js';
 import { describeAvoidance } from './avoidances.js';

@@ -1,6 +1,6 @@
 /** Words the alarms about the quality and the cabling of links. They say where the fault is, what baton did, and what clients notice. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { AlarmFacts, LossOutcome, SegmentNic, AlarmPlace } from '../../core/reporting/alarm.js';
 import type { LinkFaultStatus } from '../../core/reporting/link-status.js';
 import { formatLossRatio } from '../../core/reporting/loss-text.js';

@@ -5,7 +5,7 @@
 
 import type { ScenarioTestEnvironment } from '../../../drivers/lab.js';
 import type { Fault, Scenario } from '../../../drivers/scenario/scenario.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { RESOLUTION_MS, ServiceObservations, type DowntimeCause, type Interruption } from './interruptions.js';
 import { clip, lengthOf, unite, type Period } from './periods.js';
 

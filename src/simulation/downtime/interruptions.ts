@@ -16,9 +16,9 @@ import {
 import { packageAddresses } from '../../../drivers/scenario/floating.js';
 import { allParsedClusters } from '../../../drivers/scenario/parsed-cluster.js';
 import type { Fault, Scenario } from '../../../drivers/scenario/scenario.js';
-import { findPackage } from '../../core/base/lookup.js';
-import type { Ms } from '../../core/base/time.js';
-import { withoutZone } from '../../core/wire/ip.js';
+import { withoutZone } from '../../base/ip.js';
+import { findPackage } from '../../base/lookup.js';
+import type { Ms } from '../../base/time.js';
 import { clip, uncovered, unite, type Period } from './periods.js';
 import { blockedPeriods, deadServicePeriods, expectedProgramCount, missingProgramPeriods } from './service-failures.js';
 

@@ -1,6 +1,6 @@
 /** Computes with sets of periods. A period includes its start, but not its end. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 
 export interface Period {
   fromMs: Ms;

@@ -5,11 +5,11 @@ import { allParsedClusters } from '../../../drivers/scenario/parsed-cluster.js';
 import type { Fault, Scenario } from '../../../drivers/scenario/scenario.js';
 import { LAB_PROGRAM } from '../../../drivers/scenario/stand-ins.js';
 import { clientPortsOf } from '../../../drivers/simulator/clients/service-ports.js';
-import type { Package, PackageProgram } from '../../config/cluster.js';
-import { findPackage } from '../../core/base/lookup.js';
+import type { Package, PackageProgram } from '../../base/cluster.js';
+import { programsInStartOrder } from '../../base/configured/package-programs.js';
+import { findPackage } from '../../base/lookup.js';
 import { checkRunsOn } from '../../core/health/checks/check.js';
 import { testsService } from '../../core/placement/candidates/priorities.js';
-import { programsInStartOrder } from '../../core/placement/programs.js';
 import { periodsWhere, type Period } from './periods.js';
 
 export function deadServicePeriods(faults: readonly FaultInterval[], pkg: Package, node: string): Period[] {

@@ -1,6 +1,6 @@
 /** Describes downtime and its causes in words. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { DowntimePeriod } from './downtime.js';
 import type { DowntimeCause, Interruption } from './interruptions.js';
 import { lengthOf } from './periods.js';

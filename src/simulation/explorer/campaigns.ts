@@ -4,7 +4,7 @@
  */
 
 import type { Random } from '../../../drivers/simulator/random.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { OperatorRequest } from '../../core/request.js';
 import { generateLeaderChanges, generateSingleCheckFailures } from './check-faults.js';
 import { LONG_FAULT_MS, pickNode } from './fault-kinds.js';

@@ -11,7 +11,7 @@ import { getNamedConfig, scenarioAfterConfigChange } from '../../../drivers/scen
 import { parseFault, type Scenario } from '../../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { Random } from '../../../drivers/simulator/random.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { findConvergenceProblems } from '../invariant/convergence.js';
 import { SimulatedClusterFacts } from '../invariant/scene.js';
 import type { Violation } from '../report.js';

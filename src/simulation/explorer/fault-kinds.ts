@@ -1,7 +1,7 @@
 /** Defines the kinds of individual faults that the explorer injects, and the fraction of seeds that include each kind. */
 
 import type { Random } from '../../../drivers/simulator/random.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { generateProgramFault } from './programs.js';
 import { chance, pick, shuffled, randomDuration } from './sampling.js';
 import type { GeneratedCluster } from './topology.js';

@@ -1,6 +1,6 @@
 /** Defines an injection: a fault or operator action that is applied to a generated cluster at a given time. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { OperatorRequest } from '../../core/request.js';
 import type { RelayStep } from './relay-steps.js';
 

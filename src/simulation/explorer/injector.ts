@@ -6,7 +6,7 @@
 import { formatOperatorCommand } from '../../../drivers/scenario/operate.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { MembershipState } from '../../core/membership/membership.js';
 import { ANY_RUNNING_NODE, COORDINATOR_PLACEHOLDER, PACKAGE_OWNER_PLACEHOLDER } from './fault-kinds.js';
 import type { Injection } from './injection.js';

@@ -2,8 +2,8 @@
 
 import type { Scenario, ScenarioStep } from '../../../drivers/scenario/scenario.js';
 import { withinMsOf } from '../../../drivers/scenario/scenario.js';
+import type { Ms } from '../../base/time.js';
 import { stringifyPortableYaml } from '../../config/portable-yaml.js';
-import type { Ms } from '../../core/base/time.js';
 
 export interface RecordedStep {
   /** The scenario time of the step, in whole milliseconds. */

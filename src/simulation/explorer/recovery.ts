@@ -4,8 +4,8 @@
  */
 
 import type { Random } from '../../../drivers/simulator/random.js';
-import type { Cluster } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Cluster } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import { paceOf } from '../../core/health/quality/pace.js';
 import type { VoterHistory } from '../invariant/voter-history.js';
 import type { Injection } from './injection.js';

@@ -1,7 +1,7 @@
 /** Provides random sampling functions on top of the seeded PRNG. */
 
 import type { Random } from '../../../drivers/simulator/random.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 
 export function chance(random: Random, probability: number): boolean {
   return random.unit() < probability;

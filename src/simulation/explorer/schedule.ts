@@ -4,7 +4,7 @@
  */
 
 import { Random } from '../../../drivers/simulator/random.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { MULTI_NODE_FAULT_SEQUENCES } from './campaigns.js';
 import { applicableFaultKinds } from './fault-kinds.js';
 import type { Injection } from './injection.js';

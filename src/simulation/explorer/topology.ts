@@ -3,7 +3,7 @@
 import { stringify } from 'yaml';
 import { scenarioSchema, type Scenario } from '../../../drivers/scenario/scenario.js';
 import { Random } from '../../../drivers/simulator/random.js';
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import { parseCluster } from '../../config/parse.js';
 import { generateConfig } from './cluster-file.js';
 import { addHostRoutes } from './host-routes.js';

@@ -1,7 +1,7 @@
 /** Lists all invariants. The explorer, simulated scenario runs and replays all use this list. */
 
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import { packagesWithPrograms } from '../../core/placement/programs.js';
+import { packagesWithPrograms } from '../../base/configured/package-programs.js';
 import { AvailabilityInvariant } from './availability.js';
 import { BestRouteInvariant } from './best-route.js';
 import { HealthCheckFailoverInvariant } from './checked-move.js';

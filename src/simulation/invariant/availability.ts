@@ -1,9 +1,9 @@
 import type { NicRef } from '../../../drivers/scenario/fault-argument.js';
 import { isProviderFault, type Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Package } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
-import { pingTargetsOf } from '../../core/configured/routed.js';
+import type { Package } from '../../base/cluster.js';
+import { pingTargetsOf } from '../../base/configured/routed.js';
+import type { Ms } from '../../base/time.js';
 import type { ClusterState, OperatorOverrides } from '../../core/membership/replication/cluster-state.js';
 import { totalMoveDelayFromProgramsMs, maxMoveDelayFromProgramsMs } from '../../core/placement/programs.js';
 import { floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';

@@ -1,8 +1,8 @@
 /** Restates the documented rules of flap damping, so that the invariants do not have to trust src/core/placement/policies/damping.ts. */
 
-import type { Package } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
-import { programsInStartOrder } from '../../core/placement/programs.js';
+import type { Package } from '../../base/cluster.js';
+import { programsInStartOrder } from '../../base/configured/package-programs.js';
+import type { Ms } from '../../base/time.js';
 import type { NodeEvent } from './invariant.js';
 
 export type FailureKind = 'node' | 'service';

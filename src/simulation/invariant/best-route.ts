@@ -1,5 +1,5 @@
 import type { SimulatedRouter } from '../../../drivers/simulator/network/router.js';
-import { isRoutedNet } from '../../core/configured/routed.js';
+import { isRoutedNet } from '../../base/configured/routed.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { maxKernelChangeMs } from './bounds.js';
 import type { ClusterFacts, Invariant } from './invariant.js';

@@ -1,8 +1,8 @@
 /** Computes upper time limits from the configured timing and from measurements of real kernels. */
 
 import type { LossFault } from '../../../drivers/scenario/fault.js';
-import type { HealthCheck, Net, Timing } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
+import type { HealthCheck, Net, Timing } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 
 /** The longest time for which the kernel may block one call. */
 const KERNEL_HOLDS_MS: Ms = 250;

@@ -3,7 +3,7 @@
 import { cableFaultDurationMs, type Fault } from '../../../drivers/scenario/fault.js';
 import { splitTrunkNameIntoSwitches } from '../../../drivers/scenario/scenario-layout.js';
 import type { Network } from '../../../drivers/simulator/network/network.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 
 export interface NodeNic {
   node: string;

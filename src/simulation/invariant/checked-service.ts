@@ -1,6 +1,6 @@
 import { checkedLinkState, combineServiceStates, type ServiceState } from '../../../drivers/simulator/host/services.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Package } from '../../config/cluster.js';
+import type { Package } from '../../base/cluster.js';
 
 /**
  * Returns the true state of the services behind a package's checks on a node, whatever its daemon has found so far.

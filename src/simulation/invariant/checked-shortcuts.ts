@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
+import type { Ms } from '../../base/time.js';
 import type { Action } from '../../core/action.js';
-import type { Ms } from '../../core/base/time.js';
 import { isNicTrafficInput, type Input } from '../../core/input.js';
 import { invalidateHeader } from '../../core/membership/peers/fitness-state.js';
 import { Node, type NodeState } from '../../core/node.js';

@@ -9,11 +9,11 @@ import { clientAddressesOf, clientPortsOf, serviceOnPort } from '../../../driver
 import type { Host } from '../../../drivers/simulator/host/host.js';
 import { Macvlan } from '../../../drivers/simulator/kernel/macvlan.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Package } from '../../config/cluster.js';
-import { memoizeByObject } from '../../core/base/computed-once.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Package } from '../../base/cluster.js';
+import { memoizeByObject } from '../../base/computed-once.js';
+import { isLinkLocal } from '../../base/ip.js';
+import type { Ms } from '../../base/time.js';
 import { programsOfPackage } from '../../core/takeover/program/stack.js';
-import { isLinkLocal } from '../../core/wire/ip.js';
 import { actualServiceState } from './checked-service.js';
 import type { ClusterFacts } from './invariant.js';
 

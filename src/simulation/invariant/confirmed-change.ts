@@ -1,7 +1,7 @@
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { ConfigTextId } from '../../base/configured/revision.js';
 import type { Action } from '../../core/action.js';
-import type { ConfigTextId } from '../../core/configured/revision.js';
 import type { Input } from '../../core/input.js';
 import type { ClusterFacts, Invariant } from './invariant.js';
 

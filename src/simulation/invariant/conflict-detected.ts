@@ -1,7 +1,7 @@
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Ms } from '../../core/base/time.js';
-import { isRoutedNet } from '../../core/configured/routed.js';
+import { isRoutedNet } from '../../base/configured/routed.js';
+import type { Ms } from '../../base/time.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 import { ConditionTimeLimitTracker } from './overdue.js';

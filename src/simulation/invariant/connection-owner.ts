@@ -1,8 +1,8 @@
 import { EXPIRY_LATE_MS } from '../../../drivers/simulator/kernel/gate.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Packet, PacketTrace, TrafficEvent } from '../../../drivers/simulator/wire.js';
-import type { Package } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Package } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import { RELAY_LINGER_MS } from '../../core/io/relay.js';
 import { findFloatingAddress } from '../../core/takeover/floating/floating-address.js';
 import type { ClusterFacts, Invariant } from './invariant.js';

@@ -4,8 +4,8 @@ import type { ScenarioTestEnvironment } from '../../../drivers/lab.js';
 import { floatingAddresses } from '../../../drivers/scenario/floating.js';
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import { ipFamily } from '../../base/ip.js';
 import type { NodeStatus } from '../../core/status.js';
-import { ipFamily } from '../../core/wire/ip.js';
 import { findMisdirectedAddresses } from './provider-assignment.js';
 
 export interface ConvergenceProblem {

@@ -1,4 +1,4 @@
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { Input } from '../../core/input.js';
 import { sourceNodeOfRevertibleMove } from '../../core/membership/membership.js';
 import type { Node } from '../../core/node.js';

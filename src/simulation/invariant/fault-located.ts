@@ -1,6 +1,6 @@
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { Input } from '../../core/input.js';
 import type { NodeStatus } from '../../core/status.js';
 import { CableHistory } from './cable-history.js';

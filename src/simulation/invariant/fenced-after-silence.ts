@@ -1,5 +1,5 @@
+import type { Ms } from '../../base/time.js';
 import type { Action } from '../../core/action.js';
-import type { Ms } from '../../core/base/time.js';
 import type { Input } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { fenceTarget } from './fenced-nodes.js';

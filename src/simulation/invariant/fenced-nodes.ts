@@ -4,8 +4,8 @@
  * last, because a lease stays valid until it expires and lets a node restore its addresses (rules N6, N8).
  */
 
+import type { Ms } from '../../base/time.js';
 import type { Action } from '../../core/action.js';
-import type { Ms } from '../../core/base/time.js';
 import type { Input } from '../../core/input.js';
 import { PROVIDER_RUN_PREFIX } from '../../core/io/provider-command.js';
 import { DRAIN_HOOK_PREFIX } from '../../core/io/relay.js';

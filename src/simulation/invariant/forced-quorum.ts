@@ -1,6 +1,6 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Package } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Package } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import type { Input } from '../../core/input.js';
 import type { ClusterFacts, Invariant, InvariantName, NodeEvent } from './invariant.js';
 import { NodeContacts } from './node-contacts.js';

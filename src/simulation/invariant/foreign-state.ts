@@ -1,4 +1,4 @@
-import type { Cluster, ClusterNode } from '../../config/cluster.js';
+import type { Cluster, ClusterNode } from '../../base/cluster.js';
 import type { Action, KernelNetworkChange } from '../../core/action.js';
 import type { Address, Input } from '../../core/input.js';
 import type { Node } from '../../core/node.js';

@@ -1,5 +1,5 @@
-import type { Cluster } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Cluster } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import type { Input } from '../../core/input.js';
 import { TEST_WRITE_ID } from '../../core/membership/peers/disk-test.js';
 import type { Node } from '../../core/node.js';

@@ -1,6 +1,6 @@
+import { isDeepEqual } from '../../base/equality.js';
+import type { Ms } from '../../base/time.js';
 import type { Action } from '../../core/action.js';
-import { isDeepEqual } from '../../core/base/equality.js';
-import type { Ms } from '../../core/base/time.js';
 import type { Input } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { floatingAddresses, findFloatingAddress } from '../../core/takeover/floating/floating-address.js';

@@ -1,5 +1,6 @@
+import { macvlanName } from '../../base/macvlan.js';
+import type { Ms } from '../../base/time.js';
 import type { Action, KernelNetworkChange } from '../../core/action.js';
-import type { Ms } from '../../core/base/time.js';
 import type { Address, Input, ProgramRun } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import {
@@ -9,7 +10,6 @@ import {
 } from '../../core/takeover/floating/floating-address.js';
 import { BATON_ADDRESS_PROTOCOL } from '../../core/takeover/nic-config/identity.js';
 import { hasProgramFailedOrExited, isRunInProgress, programsOfPackage } from '../../core/takeover/program/stack.js';
-import { macvlanName } from '../../core/wire/macvlan.js';
 import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 
 /** The tolerance for kernel timeouts, which are rounded to whole jiffies, and for clock drift. */

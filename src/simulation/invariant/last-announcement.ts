@@ -1,5 +1,5 @@
 import { parseAnnouncement } from '../../../drivers/simulator/clients/client.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { ClusterFacts, Invariant } from './invariant.js';
 
 /**

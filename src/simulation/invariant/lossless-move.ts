@@ -1,9 +1,9 @@
 import { ANSWER_TIMEOUT_MS } from '../../../drivers/simulator/clients/client-load.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { TrafficEvent } from '../../../drivers/simulator/wire.js';
-import type { Ms } from '../../core/base/time.js';
+import { MAX_CLOCK_RATE_ERROR } from '../../base/lease-duration.js';
+import type { Ms } from '../../base/time.js';
 import type { Input } from '../../core/input.js';
-import { MAX_CLOCK_RATE_ERROR } from '../../core/wire/clock.js';
 import { packageOfAddress } from './connection-owner.js';
 import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 

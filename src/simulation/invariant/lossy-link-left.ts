@@ -1,7 +1,7 @@
 import type { Fault, LossFault, NicRef } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Cluster, NodeNet, Package } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Cluster, NodeNet, Package } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import type { Input } from '../../core/input.js';
 import { maxLossDetectionMs } from './bounds.js';
 import type { ClusterFacts, Invariant } from './invariant.js';

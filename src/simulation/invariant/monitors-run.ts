@@ -1,8 +1,9 @@
+import { packagesWithPrograms, programsInStartOrder } from '../../base/configured/package-programs.js';
+import type { Ms } from '../../base/time.js';
 import type { Action } from '../../core/action.js';
-import type { Ms } from '../../core/base/time.js';
 import type { Input } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
-import { packagesWithPrograms, programsInStartOrder, programTimeoutMs } from '../../core/placement/programs.js';
+import { programTimeoutMs } from '../../core/placement/programs.js';
 import { MONITOR_QUEUE_WAIT_MAX_MS } from '../../core/takeover/program/monitoring.js';
 import type { ClusterFacts, Invariant } from './invariant.js';
 import { ConditionTimeLimitTracker } from './overdue.js';

@@ -1,7 +1,7 @@
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Cluster } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Cluster } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import type { Node } from '../../core/node.js';
 import { CableHistory, type NodeNic } from './cable-history.js';
 import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';

@@ -1,7 +1,7 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Package } from '../../config/cluster.js';
+import type { Package } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import type { Action } from '../../core/action.js';
-import type { Ms } from '../../core/base/time.js';
 import type { Input } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import { serviceStates } from '../../render/alarm/service-state.js';

@@ -1,4 +1,4 @@
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { Node } from '../../core/node.js';
 import { isFailover } from './back-off.js';
 import { addressesOf } from './client-experience.js';

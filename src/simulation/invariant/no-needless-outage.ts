@@ -1,14 +1,14 @@
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
+import { hasVotingArbiter } from '../../base/configured/arbiter-location.js';
+import { macvlanName } from '../../base/macvlan.js';
+import type { Ms } from '../../base/time.js';
 import type { Action } from '../../core/action.js';
-import type { Ms } from '../../core/base/time.js';
-import { hasVotingArbiter } from '../../core/configured/arbiter-location.js';
 import type { Input } from '../../core/input.js';
 import { ARBITER_VOTER_NAME } from '../../core/membership/replication/cluster-state.js';
 import { requireClusterNode } from '../../core/node.js';
 import { findFloatingAddress } from '../../core/takeover/floating/floating-address.js';
-import { macvlanName } from '../../core/wire/macvlan.js';
 import { maxKernelChangeMs } from './bounds.js';
 import { addressesOf, type ClientExperience } from './client-experience.js';
 import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';

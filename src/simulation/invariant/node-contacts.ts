@@ -1,7 +1,7 @@
 /** Tracks which nodes hear each other, from the heartbeats that the simulated network delivers. */
 
-import type { Ms } from '../../core/base/time.js';
-import { nodeWithAddress } from '../../core/configured/arbiter-location.js';
+import { nodeWithAddress } from '../../base/configured/arbiter-location.js';
+import type { Ms } from '../../base/time.js';
 import type { Input } from '../../core/input.js';
 import type { ClusterFacts } from './invariant.js';
 

@@ -1,7 +1,7 @@
 import type { Fault } from '../../../drivers/scenario/fault.js';
+import { isDeepEqual } from '../../base/equality.js';
+import type { Ms } from '../../base/time.js';
 import type { Action } from '../../core/action.js';
-import { isDeepEqual } from '../../core/base/equality.js';
-import type { Ms } from '../../core/base/time.js';
 import type { Input } from '../../core/input.js';
 import type { ClusterState } from '../../core/membership/replication/cluster-state.js';
 import type { DurableRecord } from '../../core/membership/state.js';

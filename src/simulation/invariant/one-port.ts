@@ -1,5 +1,5 @@
 import type { MacLocationInterval } from '../../../drivers/lab.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
 import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';

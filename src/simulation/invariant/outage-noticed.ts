@@ -1,8 +1,8 @@
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Package } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
-import { pingTargetsOf } from '../../core/configured/routed.js';
+import type { Package } from '../../base/cluster.js';
+import { pingTargetsOf } from '../../base/configured/routed.js';
+import type { Ms } from '../../base/time.js';
 import type { Node } from '../../core/node.js';
 import { needsNoReply } from '../../core/reachability/port-state.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';

@@ -1,4 +1,4 @@
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { ClusterFacts } from './invariant.js';
 
 interface Since {

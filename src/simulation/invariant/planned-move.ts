@@ -1,6 +1,6 @@
-import type { Ms } from '../../core/base/time.js';
+import { packagesWithPrograms } from '../../base/configured/package-programs.js';
+import type { Ms } from '../../base/time.js';
 import type { Node } from '../../core/node.js';
-import { packagesWithPrograms } from '../../core/placement/programs.js';
 import { floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';
 

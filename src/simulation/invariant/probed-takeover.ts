@@ -1,6 +1,6 @@
 import type { Fault } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { ClusterFacts, Invariant } from './invariant.js';
 
 /** The faults that cannot keep a probe or its answer from arriving. */

@@ -1,10 +1,11 @@
 import type { SimulatedKeeper } from '../../../drivers/simulator/host/keeper.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Package } from '../../config/cluster.js';
+import type { Package } from '../../base/cluster.js';
+import { isProgram, packagesWithPrograms } from '../../base/configured/package-programs.js';
+import type { Ms } from '../../base/time.js';
 import type { Action, RunProgramAction } from '../../core/action.js';
-import type { Ms } from '../../core/base/time.js';
 import type { Input, ProgramRun } from '../../core/input.js';
-import { isProgram, packagesWithPrograms, maxMoveDelayFromProgramsMs } from '../../core/placement/programs.js';
+import { maxMoveDelayFromProgramsMs } from '../../core/placement/programs.js';
 import { floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 import type { TrackedProgramRun } from '../../core/takeover/program/state.js';
 import type { ClusterFacts, Invariant, NodeEvent } from './invariant.js';

@@ -1,6 +1,6 @@
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import type { Network } from '../../../drivers/simulator/network/network.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { providerTargets } from '../../core/takeover/provider/state.js';
 import type { ClusterFacts, Invariant } from './invariant.js';
 

@@ -1,7 +1,7 @@
 import type { Fault } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Package } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Package } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import type { Input } from '../../core/input.js';
 import { diagnose } from '../../render/diagnosis/diagnose.js';
 import { addressesOf } from './client-experience.js';

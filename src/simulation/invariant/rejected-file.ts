@@ -1,10 +1,10 @@
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
+import { arbiterHosts } from '../../base/configured/arbiter-location.js';
+import { configTextId } from '../../base/configured/revision-record.js';
+import type { ConfigTextId } from '../../base/configured/revision.js';
 import type { Action } from '../../core/action.js';
-import { arbiterHosts } from '../../core/configured/arbiter-location.js';
-import { configTextId } from '../../core/configured/revision-record.js';
-import type { ConfigTextId } from '../../core/configured/revision.js';
 import type { Input } from '../../core/input.js';
 import type { ClusterFacts, Invariant } from './invariant.js';
 

@@ -1,7 +1,7 @@
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Package } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Package } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import { totalMoveDelayFromProgramsMs } from '../../core/placement/programs.js';
 import { floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 import { maxCheckDetectionMs } from './bounds.js';

@@ -1,7 +1,7 @@
 /** Restates when rules H1 and H2 may keep the coordinator's role from the active node, in terms of injected faults. */
 
 import type { Fault } from '../../../drivers/scenario/fault.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { ClusterFacts, NodeEvent } from './invariant.js';
 
 /** A node that has lost its lease this often asks for the role only after `LEASE_TIMEOUTS` times `nodeTimeout`. */

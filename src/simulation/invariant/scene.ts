@@ -2,8 +2,8 @@
 
 import type { Host } from '../../../drivers/simulator/host/host.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Cluster } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Cluster } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import { allInvariants, type InvariantOptions } from './all.js';
 import { ForcedQuorumInvariant } from './forced-quorum.js';
 import { InvariantSet, type ClusterFacts, type ActualHostState, type InvariantName } from './invariant.js';

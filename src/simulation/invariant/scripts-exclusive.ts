@@ -1,4 +1,4 @@
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import type { Action } from '../../core/action.js';
 import type { LocalPackageState } from '../../core/environment.js';
 import type { Input } from '../../core/input.js';

@@ -1,6 +1,6 @@
 import type { SplitBrainInterval } from '../../../drivers/lab.js';
+import type { Ms } from '../../base/time.js';
 import type { Action } from '../../core/action.js';
-import type { Ms } from '../../core/base/time.js';
 import type { Input } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
 import type { ClusterFacts, Invariant } from './invariant.js';

@@ -1,5 +1,5 @@
+import type { Revision } from '../../base/configured/revision.js';
 import type { Action } from '../../core/action.js';
-import type { Revision } from '../../core/configured/revision.js';
 import type { Input } from '../../core/input.js';
 import { ARBITER_VOTER_NAME, type ClusterState } from '../../core/membership/replication/cluster-state.js';
 import type { ClusterFacts, Invariant } from './invariant.js';

@@ -1,11 +1,12 @@
 import type { SimulatedKeeper } from '../../../drivers/simulator/host/keeper.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Package } from '../../config/cluster.js';
+import type { Package } from '../../base/cluster.js';
+import { programsInStartOrder } from '../../base/configured/package-programs.js';
+import type { Ms } from '../../base/time.js';
 import type { Action } from '../../core/action.js';
-import type { Ms } from '../../core/base/time.js';
 import type { Input, ProgramRun } from '../../core/input.js';
 import type { Node } from '../../core/node.js';
-import { programsInStartOrder, programTimeoutMs } from '../../core/placement/programs.js';
+import { programTimeoutMs } from '../../core/placement/programs.js';
 import { STANDBY_PROGRAM_PROBE_INTERVAL_MS } from '../../core/takeover/program/probing.js';
 import type { ClusterFacts, Invariant } from './invariant.js';
 import { ConditionTimeLimitTracker } from './overdue.js';

@@ -1,8 +1,8 @@
 import type { Nic } from '../../../drivers/simulator/kernel/nic.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
 import { Port } from '../../../drivers/simulator/network/bridge.js';
-import type { NodeNet } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
+import type { NodeNet } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import { configuredNicNames } from '../../core/health/interfaces/nic-index.js';
 import { maxNicFailoverMs } from './bounds.js';
 import type { ClusterFacts, Invariant } from './invariant.js';

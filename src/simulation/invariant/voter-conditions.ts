@@ -2,8 +2,8 @@
 
 import { cableFaultDurationMs, isProviderFault, type Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Ms } from '../../core/base/time.js';
-import { hasVotingArbiter } from '../../core/configured/arbiter-location.js';
+import { hasVotingArbiter } from '../../base/configured/arbiter-location.js';
+import type { Ms } from '../../base/time.js';
 import type { ClusterFacts } from './invariant.js';
 
 /** The name of the arbiter among the voters, as in the scenario language. */

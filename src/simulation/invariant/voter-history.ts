@@ -8,8 +8,8 @@
 
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { Ms } from '../../base/time.js';
 import type { Action } from '../../core/action.js';
-import type { Ms } from '../../core/base/time.js';
 import type { Input } from '../../core/input.js';
 import type { OperatorRequest } from '../../core/request.js';
 import type { ClusterFacts } from './invariant.js';

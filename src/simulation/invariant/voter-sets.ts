@@ -1,7 +1,7 @@
 /** Computes with sets of voters as the manual describes them, independently of the daemon's code. */
 
-import type { Cluster } from '../../config/cluster.js';
-import { hasVotingArbiter } from '../../core/configured/arbiter-location.js';
+import type { Cluster } from '../../base/cluster.js';
+import { hasVotingArbiter } from '../../base/configured/arbiter-location.js';
 import { ARBITER } from './voter-conditions.js';
 
 export interface VoterSet {

@@ -1,6 +1,6 @@
 /** Finds the periods in which a node's daemon was not running or was frozen, for which its chart lanes have no data. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { DaemonDowntimePeriod, NodeLogEntry } from '../../render/charts/node-history.js';
 import type { FaultPeriod } from './part.js';
 

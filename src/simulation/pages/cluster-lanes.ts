@@ -1,6 +1,6 @@
 /** Builds the cluster-wide lanes of the chart: address owners, client outages, the coordinator and the voters. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { formatDurationLabel } from '../../render/charts/format-time.js';
 import { LaneSegmentBuilder, type TimelineLane, type LaneSegment } from '../../render/charts/lane.js';
 import type { DaemonDowntimePeriod, NodeLogEntry } from '../../render/charts/node-history.js';

@@ -1,6 +1,6 @@
 /** Formats the figures for downtime and ping gaps in the HTML reports. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { formatDurationLabel } from '../../render/charts/format-time.js';
 import type { ScenarioReport } from '../report.js';
 

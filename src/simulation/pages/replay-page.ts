@@ -3,7 +3,7 @@
  * each change. Recordings have no client outage data.
  */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { renderChart } from '../../render/charts/chart.js';
 import type { ChartedScenarioStep } from '../../render/charts/chart.js';
 import {

@@ -1,7 +1,7 @@
 /** Converts a scenario report to chart lanes: first the cluster, then each node. */
 
 import { faultsOf } from '../../../drivers/scenario/scenario-faults.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { LaneGroup } from '../../render/charts/lane.js';
 import type { DaemonDowntimePeriod, NodeLogEntry } from '../../render/charts/node-history.js';
 import { buildNodeLaneGroup } from '../../render/charts/node-lanes.js';

@@ -3,7 +3,7 @@
  * its downtime, and the timeline.
  */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { renderChart } from '../../render/charts/chart.js';
 import { formatDurationLabel, formatScenarioTime } from '../../render/charts/format-time.js';
 import { renderTopology } from '../../render/charts/topology.js';

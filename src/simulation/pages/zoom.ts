@@ -3,7 +3,7 @@
  * it.
  */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { isEventUsedFor } from '../../core/event-catalog.js';
 import { renderChart } from '../../render/charts/chart.js';
 import type { ChartedScenarioStep } from '../../render/charts/chart.js';

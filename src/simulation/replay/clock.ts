@@ -7,7 +7,7 @@
  *   trip. The offset is interpolated linearly between windows, which tracks clock drift.
  */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { RecordedInput } from '../../core/io/recording.js';
 import { RecordingPlayer } from './player.js';
 import { readRecordedInputs, RecordingError, type RecordingFile } from './recording-file.js';

@@ -4,8 +4,8 @@
  * compared only by the decisions and the data that both sides have.
  */
 
+import type { Ms } from '../../base/time.js';
 import type { Action } from '../../core/action.js';
-import type { Ms } from '../../core/base/time.js';
 import type { RecordedInput } from '../../core/io/recording.js';
 import { Node } from '../../core/node.js';
 import type { JournalEntry } from '../../core/status.js';

@@ -1,14 +1,14 @@
 /** Exposes a cluster's recordings to the invariants as facts: what its nodes observed, on a common clock. */
 
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
+import { withoutZone } from '../../base/ip.js';
+import type { Ms } from '../../base/time.js';
 import type { Action } from '../../core/action.js';
-import type { Ms } from '../../core/base/time.js';
 import type { RecordedInput } from '../../core/io/recording.js';
 import type { GateRelay } from '../../core/io/relay.js';
 import { floatingAddressIds } from '../../core/takeover/floating/floating-address.js';
 import { usesGate } from '../../core/takeover/floating/gate-request.js';
 import { ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../core/wire/ethernet.js';
-import { withoutZone } from '../../core/wire/ip.js';
 import { allInvariants, type InvariantOptions } from '../invariant/all.js';
 import { InvariantSet, type ClusterFacts, type InvariantName } from '../invariant/invariant.js';
 import type { RecordingPlayer } from './player.js';

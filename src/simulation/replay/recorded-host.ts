@@ -3,8 +3,8 @@
  * rules that enforce the lease) from what the daemon wrote.
  */
 
+import type { Ms } from '../../base/time.js';
 import type { Action, KernelNetworkChange } from '../../core/action.js';
-import type { Ms } from '../../core/base/time.js';
 import type { Input, NicObservation, Route } from '../../core/input.js';
 import type { GateRelay } from '../../core/io/relay.js';
 import type { GateState } from '../../core/takeover/floating/state.js';

@@ -1,7 +1,7 @@
 /** Builds the layout of a recorded cluster from its configuration file, including the switches if the file names them. */
 
-import type { Cluster } from '../../config/cluster.js';
-import { configuredArbiter } from '../../config/model/arbiter.js';
+import type { Cluster } from '../../base/cluster.js';
+import { configuredArbiter } from '../../base/model/arbiter.js';
 import { prefixContains, parseAddress } from '../../config/values/address.js';
 import { formatTieBreakerAddress } from '../../config/values/tie-breaker-address.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';

@@ -4,7 +4,7 @@
  */
 
 import type { OwnershipInterval, SplitBrainInterval } from '../../../drivers/lab.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 
 /** The facts from which ownership is derived. */
 interface Scene {

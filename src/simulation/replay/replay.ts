@@ -12,7 +12,7 @@
  */
 
 import type { OwnershipInterval } from '../../../drivers/lab.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { RecordedInput } from '../../core/io/recording.js';
 import type { OperatorRequest } from '../../core/request.js';
 import type { JournalEntry } from '../../core/status.js';

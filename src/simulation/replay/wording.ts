@@ -3,8 +3,8 @@
  * formats a recorded operator request as the command that sends it.
  */
 
+import type { Ms } from '../../base/time.js';
 import { packageVersion } from '../../config/version.js';
-import type { Ms } from '../../core/base/time.js';
 import type { OperatorRequest } from '../../core/request.js';
 import type { ReplayReport } from './replay.js';
 

@@ -1,6 +1,6 @@
 /** Simulates the failure of one or two components. The result is one row of the audit. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { failuresBesidesSplitBrain } from '../report.js';
 import type { FailableComponent } from './components.js';
 import { computeOutcome, type SimulationOutcome } from './outcome.js';

@@ -1,8 +1,8 @@
 /** Lists the components of a cluster that can fail, each with its failure modes. */
 
-import type { Cluster, Package } from '../../config/cluster.js';
+import type { Cluster, Package } from '../../base/cluster.js';
+import { programsInStartOrder } from '../../base/configured/package-programs.js';
 import { testsService } from '../../core/placement/candidates/priorities.js';
-import { programsInStartOrder } from '../../core/placement/programs.js';
 import { packagesUsingProvider, runsRoutingDaemon } from './routing.js';
 import type { WhatIfSituation } from './situation.js';
 import { arbiterKind } from './user-faults.js';

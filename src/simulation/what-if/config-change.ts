@@ -1,10 +1,10 @@
 /** Simulates a configuration change to predict which packages move and how long each virtual IP is unreachable. */
 
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
+import type { Cluster, ClusterNode, NodeNet } from '../../base/cluster.js';
+import { arbiterHosts, nodeWithAddress } from '../../base/configured/arbiter-location.js';
+import type { Ms } from '../../base/time.js';
 import { floatingAddressMap } from '../../config/change.js';
-import type { Cluster, ClusterNode, NodeNet } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
-import { arbiterHosts, nodeWithAddress } from '../../core/configured/arbiter-location.js';
 import { runScenario } from '../scenario-run.js';
 import { buildSimulationModel } from './model.js';
 import { reproduceClusterState } from './reproduce-state.js';

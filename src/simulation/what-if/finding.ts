@@ -1,8 +1,8 @@
 /** Finds the single points of failure that an audit reports, each with a suggested fix. */
 
-import type { Cluster } from '../../config/cluster.js';
-import { heartbeatCables } from '../../core/configured/heartbeat-cables.js';
-import { isRoutedNet, pingTargetsOf } from '../../core/configured/routed.js';
+import type { Cluster } from '../../base/cluster.js';
+import { heartbeatCables } from '../../base/configured/heartbeat-cables.js';
+import { isRoutedNet, pingTargetsOf } from '../../base/configured/routed.js';
 import { storageFenceAgentNames } from '../../core/membership/fencing/exclusive.js';
 import { isServiceFault, servicesLostIn, type AuditCaseResult } from './audit-case.js';
 import { physicalNicName, type FailableComponent } from './components.js';

@@ -2,7 +2,7 @@
 
 import { cableFaultDurationMs, parseFault, type Fault, type Scenario } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import type { JournalEntry } from '../../core/status.js';
 import { catalogEntry } from '../../render/alarm/catalog.js';
 

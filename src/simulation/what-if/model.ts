@@ -4,19 +4,19 @@
  */
 
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
-import type { Cluster, IpPrefix } from '../../config/cluster.js';
-import { ownAddresses } from '../../config/draft.js';
-import { prefixContains, parseAddress, whyNotHostAddress } from '../../config/values/address.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Cluster, IpPrefix } from '../../base/cluster.js';
 import {
   arbiterHosts,
   hasVotingArbiter,
   nodeWithAddress,
   nodesHostingArbiter,
-} from '../../core/configured/arbiter-location.js';
+} from '../../base/configured/arbiter-location.js';
+import { packagesWithPrograms } from '../../base/configured/package-programs.js';
+import type { Ms } from '../../base/time.js';
+import { ownAddresses } from '../../config/draft.js';
+import { prefixContains, parseAddress, whyNotHostAddress } from '../../config/values/address.js';
 import { fenceAgentEffectOnAddresses } from '../../core/membership/fencing/fence-agent.js';
 import { hasLeaderCheck } from '../../core/placement/candidates/check-results.js';
-import { packagesWithPrograms } from '../../core/placement/programs.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { withBonds, type Cabling } from './bonds.js';
 import { FaultError } from './fault-error.js';

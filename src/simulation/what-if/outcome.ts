@@ -1,6 +1,6 @@
 /** Computes the outcome of a simulation run for each package: its owner, and the outage that clients saw. */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { floatingAddresses } from '../../core/takeover/floating/floating-address.js';
 import { sumUpDowntime, totalLength } from '../downtime/downtime.js';
 import type { Interruption } from '../downtime/interruptions.js';

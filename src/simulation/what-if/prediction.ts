@@ -3,7 +3,7 @@
  * not touch the real cluster.
  */
 
-import type { Ms } from '../../core/base/time.js';
+import type { Ms } from '../../base/time.js';
 import { hasTrait } from '../../core/event-catalog.js';
 import type { ScenarioReport, TimelineLine } from '../report.js';
 import { SimulationError } from './fault-error.js';

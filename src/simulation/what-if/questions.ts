@@ -5,8 +5,8 @@
 
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Package } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Package } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import { preferredNode } from '../../core/placement/candidates/priorities.js';
 import { floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 import { maxHealthCheckDetectionMs, reproduceClusterState } from './reproduce-state.js';

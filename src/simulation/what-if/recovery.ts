@@ -5,8 +5,8 @@
 
 import { isReachabilityFault, parseFault, type Fault, type Scenario } from '../../../drivers/scenario/scenario.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Cluster } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Cluster } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import { eventTraits } from '../../core/event-catalog.js';
 import { programTimeoutMs } from '../../core/placement/programs.js';
 import { programsOfPackage } from '../../core/takeover/program/stack.js';

@@ -5,8 +5,8 @@
 
 import type { ScenarioTestEnvironment } from '../../../drivers/lab.js';
 import { parseFault, type Fault } from '../../../drivers/scenario/scenario.js';
-import type { Cluster } from '../../config/cluster.js';
-import type { Ms } from '../../core/base/time.js';
+import type { Cluster } from '../../base/cluster.js';
+import type { Ms } from '../../base/time.js';
 import { DISK_TEST_INTERVAL_MS } from '../../core/membership/peers/fitness-state.js';
 import { FAILBACK_TIMEOUTS } from '../../core/placement/policies/failback.js';
 import type { NodeStatus } from '../../core/status.js';

@@ -5,11 +5,11 @@
 
 import type { Scenario } from '../../../drivers/scenario/scenario.js';
 import { providerSchema, routerSchema } from '../../../drivers/scenario/scenario.js';
-import type { Cluster, Package } from '../../config/cluster.js';
+import type { Cluster, Package } from '../../base/cluster.js';
+import { traitsOfCheck } from '../../base/configured/check-kinds.js';
+import { clientNetsByPackage } from '../../base/configured/client-nets.js';
+import { isRoutedNet } from '../../base/configured/routed.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
-import { traitsOfCheck } from '../../core/configured/check-kinds.js';
-import { clientNetsByPackage } from '../../core/configured/client-nets.js';
-import { isRoutedNet } from '../../core/configured/routed.js';
 import { floatingAddresses, floatingAddressesOfPackage } from '../../core/takeover/floating/floating-address.js';
 import type { InferredWiring, NetworkSegment } from './wiring.js';
 

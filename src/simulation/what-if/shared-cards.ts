@@ -1,6 +1,6 @@
 /** Infers the wiring of servers whose networks are VLANs. The interfaces of one card or bond have one cable, and so one switch. */
 
-import type { Cluster } from '../../config/cluster.js';
+import type { Cluster } from '../../base/cluster.js';
 import type { KnownPort } from '../../render/bond-ports.js';
 import {
   cardOf,

@@ -4,7 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import type { Cluster, Package } from '../../config/cluster.js';
+import type { Cluster, Package } from '../../base/cluster.js';
 import { parseClusterFile } from '../../config/parse.js';
 import { parseConfigYaml } from '../../config/reading/yaml-reader.js';
 import { findSharedSwitches, type SharedSwitch } from '../../core/reporting/shared-switch.js';

@@ -14,9 +14,9 @@ import {
   type NicRef,
   type Scenario,
 } from '../../../drivers/scenario/scenario.js';
+import { nodesHostingArbiter } from '../../base/configured/arbiter-location.js';
+import type { Ms } from '../../base/time.js';
 import { unknownNameMessage } from '../../config/problem.js';
-import type { Ms } from '../../core/base/time.js';
-import { nodesHostingArbiter } from '../../core/configured/arbiter-location.js';
 import { resolveComponentNames } from './component-names.js';
 import { FaultError } from './fault-error.js';
 import { buildSimulationModel, simulatedFenceDeviceName } from './model.js';

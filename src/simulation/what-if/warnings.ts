@@ -1,9 +1,9 @@
 /** Collects the warnings of an audit other than single points of failure: failover plans and settings that conflict. */
 
-import type { Cluster, Package } from '../../config/cluster.js';
+import type { Cluster, Package } from '../../base/cluster.js';
+import { packagesWithPrograms, programsInStartOrder } from '../../base/configured/package-programs.js';
+import { isRoutedNet } from '../../base/configured/routed.js';
 import { formatConfigDuration } from '../../config/values/duration.js';
-import { isRoutedNet } from '../../core/configured/routed.js';
-import { packagesWithPrograms, programsInStartOrder } from '../../core/placement/programs.js';
 import { SHARED_SWITCH_FIX } from '../../core/reporting/shared-switch.js';
 import { describeReason } from '../../render/wording/reasons.js';
 import type { AuditCaseResult } from './audit-case.js';

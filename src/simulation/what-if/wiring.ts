@@ -14,8 +14,8 @@
  * network, the NICs without a `switches:` entry need not share any switch, so their bridge stands for the routers.
  */
 
-import type { Cluster } from '../../config/cluster.js';
-import { isRoutedNet } from '../../core/configured/routed.js';
+import type { Cluster } from '../../base/cluster.js';
+import { isRoutedNet } from '../../base/configured/routed.js';
 import type { NodeStatus } from '../../core/status.js';
 
 /** An entry of the connectivity matrix, such as that frames from `alpha/eth0` were received by `beta/eth0`. */

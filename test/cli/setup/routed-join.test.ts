@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
+import { pingTargetsOf } from '../../../src/base/configured/routed.js';
 import { addNodeToConfig } from '../../../src/cli/setup/draft.js';
 import { draftMonitor } from '../../../src/cli/setup/init-draft.js';
 import { forMonitor } from '../../../src/cli/setup/monitor-nets.js';
 import { addRoutedNodeToConfig, adviseOnRoutedJoin, assertMayJoinRouted } from '../../../src/cli/setup/routed-join.js';
 import type { HostNetworkSurvey } from '../../../src/cli/setup/survey.js';
 import { parseCluster } from '../../../src/config/parse.js';
-import { pingTargetsOf } from '../../../src/core/configured/routed.js';
 
 /** The first address is on the interface with the default route. */
 function host(addresses: string[], standby: string[] = []): HostNetworkSurvey {

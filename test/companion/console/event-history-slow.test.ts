@@ -5,6 +5,7 @@
 
 import { beforeAll, describe, expect, test } from 'vitest';
 import { parseFault } from '../../../drivers/scenario/fault.js';
+import type { Cluster } from '../../../src/base/cluster.js';
 import { consoleUrls } from '../../../src/companion/console/address.js';
 import { EventHistory } from '../../../src/companion/console/event-history.js';
 import { lastFailover, type ConsoleSnapshot } from '../../../src/companion/console/snapshot.js';
@@ -12,7 +13,6 @@ import { computeHealthBanner } from '../../../src/companion/console/view/banner.
 import { summarizeEvent } from '../../../src/companion/console/view/event-summary.js';
 import { liveView } from '../../../src/companion/console/view/live.js';
 import { buildTimelineLaneGroups } from '../../../src/companion/console/view/timeline.js';
-import type { Cluster } from '../../../src/config/cluster.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import type { JournalLine } from '../../../src/core/reporting/daemon-status.js';
 import type { NodeStatus } from '../../../src/core/status.js';

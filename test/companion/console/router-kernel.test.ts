@@ -12,6 +12,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { WebConsoleConfig } from '../../../src/base/model/web-console.js';
 import type {
   LiveUpdate,
   ActionResult,
@@ -20,7 +21,6 @@ import type {
 } from '../../../src/companion/console/protocol.js';
 import { SimulationRunner } from '../../../src/companion/console/simulation-runner.js';
 import { addRotationKey, dropOldKey } from '../../../src/config/key.js';
-import type { WebConsoleConfig } from '../../../src/config/model/web-console.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';
 import { startLab } from '../../kit/simulator.js';
 import { GATEWAY, consoleScenario, numberedPackageConfig } from './network.js';

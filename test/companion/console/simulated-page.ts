@@ -7,6 +7,8 @@ import { once } from 'node:events';
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
+import type { Cluster } from '../../../src/base/cluster.js';
+import type { WebConsoleConfig } from '../../../src/base/model/web-console.js';
 import { Control } from '../../../src/client/control.js';
 import { ConsoleErrorAlarmAggregator } from '../../../src/companion/console/combined-alarm.js';
 import { EventHistory } from '../../../src/companion/console/event-history.js';
@@ -17,9 +19,7 @@ import type { ConsoleSnapshot } from '../../../src/companion/console/snapshot.js
 import { deriveConsoleToken } from '../../../src/companion/console/token.js';
 import { networkSnapshot } from '../../../src/companion/console/wiring.js';
 import type { CompanionContext } from '../../../src/companion/service.js';
-import type { Cluster } from '../../../src/config/cluster.js';
 import { readClusterKeys, writeNewKeyFile } from '../../../src/config/key.js';
-import type { WebConsoleConfig } from '../../../src/config/model/web-console.js';
 import type { JournalLine } from '../../../src/core/reporting/daemon-status.js';
 import type { OperatorRequest } from '../../../src/core/request.js';
 import type { JournalEntry, NodeStatus } from '../../../src/core/status.js';

@@ -1,12 +1,12 @@
 /** Tests what becomes of the messages that have waited for a receiver, and what a long-stopped standby causes. */
 
 import { expect, test } from 'vitest';
+import type { Package } from '../../../src/base/cluster.js';
 import { Notifier } from '../../../src/companion/notify/notifier.js';
 import { emptyOutbox, enqueueMessage, nextAlertToSend } from '../../../src/companion/notify/outbox.js';
 import { findPackageWithRoute } from '../../../src/companion/notify/package-route.js';
 import type { Receiver } from '../../../src/companion/notify/receiver.js';
 import { emptySingleEventState } from '../../../src/companion/notify/single-events.js';
-import type { Package } from '../../../src/config/cluster.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import type { NodeStatus } from '../../../src/core/status.js';
 import { statusOf, type Observation } from './observation.js';

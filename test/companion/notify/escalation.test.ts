@@ -1,10 +1,10 @@
 /** An open incident must never hide a problem that is new or worse. These tests feed problems to the grouping directly. */
 
 import { expect, test } from 'vitest';
+import type { NotifyEvent, Severity } from '../../../src/base/model/notify-events.js';
 import type { Condition } from '../../../src/companion/notify/conditions.js';
 import { Incidents } from '../../../src/companion/notify/incidents.js';
 import { ProblemTracker } from '../../../src/companion/notify/tracker.js';
-import type { NotifyEvent, Severity } from '../../../src/config/model/notify-events.js';
 import type { NodeStatus } from '../../../src/core/status.js';
 
 const statusWith = (quorum: boolean): NodeStatus =>

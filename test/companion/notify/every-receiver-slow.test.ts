@@ -4,8 +4,8 @@
  */
 
 import { expect, test } from 'vitest';
+import { nextRandom } from '../../../src/base/random.js';
 import { PACKAGE_METRICS } from '../../../src/companion/metrics/package-metrics.js';
-import { nextRandom } from '../../../src/core/base/random.js';
 import { serviceStates } from '../../../src/render/alarm/service-state.js';
 import { plainNetwork, takeoverNetwork } from '../../bench/network.js';
 import { ADDRESS, takeSteps, VIRTUAL_IP } from '../../render/diagnosis/outages.js';

@@ -1,6 +1,6 @@
 import { afterEach, expect, test, vi } from 'vitest';
+import type { NotifyDestination } from '../../../src/base/model/notification.js';
 import { describeDeliveryError } from '../../../src/companion/notify/failure-text.js';
-import type { NotifyDestination } from '../../../src/config/model/notification.js';
 
 const PROXY = 'http://me:secret@proxy.invalid:3128';
 

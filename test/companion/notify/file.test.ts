@@ -2,10 +2,10 @@
 
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { NOTIFY_EVENTS } from '../../../src/base/model/notify-events.js';
 import { createMessage } from '../../../src/companion/notify/message.js';
 import { wantsGroupedIncidents } from '../../../src/companion/notify/notifier.js';
 import { consoleLink } from '../../../src/companion/notify/service.js';
-import { NOTIFY_EVENTS } from '../../../src/config/model/notify-events.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import { redactNotifySecretsInText, textWithoutSecrets } from '../../../src/config/redaction/redacted-config.js';
 import { withoutSecrets } from '../../../src/config/redaction/secrets.js';

@@ -4,10 +4,10 @@ import * as fc from 'fast-check';
 import { XMLParser } from 'fast-xml-parser';
 import { describe, expect, test } from 'vitest';
 import * as z from 'zod';
+import type { WebhookDestination } from '../../../src/base/model/notification.js';
 import { webhookRequest } from '../../../src/companion/notify/format/request.js';
 import { createDigestMessage, type NotificationMessage } from '../../../src/companion/notify/message.js';
 import { emptyOutbox, enqueueMessage, nextAlertToSend } from '../../../src/companion/notify/outbox.js';
-import type { WebhookDestination } from '../../../src/config/model/notification.js';
 import { fillTemplate, templateProblem } from '../../../src/config/values/webhook-template.js';
 import { makeMessage, parseReceivers } from './samples.js';
 

@@ -7,10 +7,10 @@ import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { describe, expect, onTestFinished, test, vi } from 'vitest';
+import type { MailDestination } from '../../../src/base/model/notification.js';
 import { attemptTimeoutMs, deliverMessage } from '../../../src/companion/notify/receiver.js';
 import { lookupHost } from '../../../src/companion/notify/transport/host-lookup.js';
 import { ehloName, SMTP_TIMEOUTS, submitMail } from '../../../src/companion/notify/transport/smtp.js';
-import type { MailDestination } from '../../../src/config/model/notification.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';
 import { makeMessage, openDispatcher, parseReceivers, shiftWallClock, soon } from './samples.js';
 

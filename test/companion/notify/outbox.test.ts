@@ -1,6 +1,7 @@
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import type { NotifyFilter } from '../../../src/base/model/notification.js';
 import { hashId, type NotificationMessage } from '../../../src/companion/notify/message.js';
 import { Notifier } from '../../../src/companion/notify/notifier.js';
 import {
@@ -13,7 +14,6 @@ import {
 } from '../../../src/companion/notify/outbox.js';
 import { isRecentEnoughToNotify, NotifyStateStore } from '../../../src/companion/notify/store.js';
 import { mailBody } from '../../../src/companion/notify/transport/mail.js';
-import type { NotifyFilter } from '../../../src/config/model/notification.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';
 import { makeMessage, parseReceivers } from './samples.js';
 

@@ -1,11 +1,11 @@
 /** Configuration files and messages for the notification tests. */
 
 import { onTestFinished, vi } from 'vitest';
+import type { NotifyEvent } from '../../../src/base/model/notify-events.js';
 import { NotificationDispatcher } from '../../../src/companion/notify/dispatcher.js';
 import { createMessage, type NotificationMessage } from '../../../src/companion/notify/message.js';
 import { namedReceivers, type Receiver } from '../../../src/companion/notify/receiver.js';
 import { NotifyStateStore } from '../../../src/companion/notify/store.js';
-import type { NotifyEvent } from '../../../src/config/model/notify-events.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import { TWO_NODE_CONFIG } from '../../config/two-nodes.js';
 

@@ -1,10 +1,10 @@
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { fenceAgentSecrets } from '../../../src/base/configured/fence-agents.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import { textWithoutSecrets } from '../../../src/config/redaction/redacted-config.js';
 import { checkWorldReadableSecrets, findUrlTokens, withoutSecrets } from '../../../src/config/redaction/secrets.js';
-import { fenceAgentSecrets } from '../../../src/core/membership/fencing/fence-agent.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';
 import { TWO_NODE_CONFIG } from '../two-nodes.js';
 

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { labelOnInterface } from '../../../src/base/configured/address-label.js';
 import { parseCluster } from '../../../src/config/parse.js';
-import { labelOnInterface } from '../../../src/core/configured/address-label.js';
 import { configErrorsWith, TWO_NODE_CONFIG, type TextReplacement } from '../two-nodes.js';
 
 const keys = (text: string): TextReplacement => ['net: public }', `net: public, ${text} }`];

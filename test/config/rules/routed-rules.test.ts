@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { pingTargetsOf } from '../../../src/base/configured/routed.js';
 import { parseCluster } from '../../../src/config/parse.js';
-import { pingTargetsOf } from '../../../src/core/configured/routed.js';
 import {
   configErrorsWith,
   configWarningsWith,

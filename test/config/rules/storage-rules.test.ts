@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { programsInStartOrder } from '../../../src/base/configured/package-programs.js';
 import { parseCluster, parseClusterFile } from '../../../src/config/parse.js';
 import { textWithoutSecrets } from '../../../src/config/redaction/redacted-config.js';
 import { withoutSecrets } from '../../../src/config/redaction/secrets.js';
-import { programsInStartOrder } from '../../../src/core/placement/programs.js';
 import { ocfAgentResource, storageConfigText } from '../storage-file.js';
 
 const DISK = ocfAgentResource('Filesystem', 'directory: /srv');

@@ -1,6 +1,6 @@
 /** A test fixture for a coordinator that has fence agents and whose package runs on another node. */
 
-import type { Cluster, FenceAgent, Package } from '../../../src/config/cluster.js';
+import type { Cluster, FenceAgent, Package } from '../../../src/base/cluster.js';
 import type { Action } from '../../../src/core/action.js';
 import type { AgentOutcome } from '../../../src/core/input.js';
 import * as member from '../../../src/core/membership/membership.js';

@@ -1,6 +1,6 @@
 /** Swarm testing: each seed injects its own mix of faults. Then all faults are healed, and every package must run again. */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { ARBITER_VOTER_NAME } from '../../../src/core/membership/replication/cluster-state.js';
 import type { SimNode } from './sim-node.js';
 import { MembershipSimulation, InvariantViolation, type ClusterMode } from './simulation.js';

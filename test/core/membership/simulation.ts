@@ -5,10 +5,10 @@
  * the whole run.
  */
 
-import type { Cluster, PackageResource } from '../../../src/config/cluster.js';
+import type { Cluster, PackageResource } from '../../../src/base/cluster.js';
+import { nextRandom } from '../../../src/base/random.js';
+import type { Ms } from '../../../src/base/time.js';
 import { TIMING_PROFILES } from '../../../src/config/timing.js';
-import { nextRandom } from '../../../src/core/base/random.js';
-import type { Ms } from '../../../src/core/base/time.js';
 import type {
   ArbiterAnswer,
   ArbiterRecord,

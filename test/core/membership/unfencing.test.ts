@@ -1,7 +1,7 @@
 /** Tests when and how a fenced node is unfenced. */
 
 import { describe, expect, test } from 'vitest';
-import type { FenceAgent } from '../../../src/config/cluster.js';
+import type { FenceAgent } from '../../../src/base/cluster.js';
 import type { Action } from '../../../src/core/action.js';
 import * as member from '../../../src/core/membership/membership.js';
 import { makeClusterState, webPlacedOn, MembershipBench, makeVersion } from './bench.js';

@@ -5,7 +5,7 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Package } from '../../../src/config/cluster.js';
+import type { Package } from '../../../src/base/cluster.js';
 import { checkPackageConstraints, indexPackages } from '../../../src/config/rules/package-constraints.js';
 import { PlacementSimulation } from './placement-simulation.js';
 import { makePackage } from './snapshots.js';

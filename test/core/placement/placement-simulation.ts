@@ -3,7 +3,7 @@
  * moment.
  */
 
-import type { Package } from '../../../src/config/cluster.js';
+import type { Package } from '../../../src/base/cluster.js';
 import { decidePlacements } from '../../../src/core/placement/decision.js';
 import type { ClusterSnapshot } from '../../../src/core/placement/state.js';
 import { EMPTY_ORDERS, makeSnapshot, formatPlacementChanges, type SnapshotSetup } from './snapshots.js';

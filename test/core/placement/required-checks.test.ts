@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Package } from '../../../src/config/cluster.js';
+import type { Package } from '../../../src/base/cluster.js';
 import { predictFailoverReadiness } from '../../../src/core/placement/reporting/failover-readiness.js';
 import type { NodeSnapshot } from '../../../src/core/placement/state.js';
 import {

@@ -5,12 +5,12 @@
  * creates a multipath route.
  */
 
+import { samePrefix } from '../../../src/base/ip.js';
 import type { Action, KernelNetworkChange } from '../../../src/core/action.js';
 import type { Address, Input, Neighbour, NicObservation, Route, KernelStepFailure } from '../../../src/core/input.js';
 import { canonicalRouteText } from '../../../src/core/takeover/nic-config/identity.js';
 import { routeKey } from '../../../src/core/takeover/nic-config/identity.js';
 import { addressKey } from '../../../src/core/takeover/nic-config/identity.js';
-import { samePrefix } from '../../../src/core/wire/ip.js';
 
 const SECONDARY = 0x01;
 const TENTATIVE = 0x40;

@@ -1,5 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { formatIp } from '../../../src/base/ip.js';
 import {
   decodeProbeRequest,
   decodeProbeResult,
@@ -8,7 +9,6 @@ import {
   PROBE_ADDRESSES_MAX,
   MAX_OWN_MACS_PER_PROBE_MESSAGE,
 } from '../../../src/core/wire/address-probe.js';
-import { formatIp } from '../../../src/core/wire/ip.js';
 import { readMac } from '../../../src/core/wire/mac.js';
 import { PART_MAX_BYTES } from '../../../src/core/wire/part.js';
 

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
+import { formatIp, solicitedNodeAddress } from '../../../src/base/ip.js';
 import type { ArpPacket } from '../../../src/core/wire/arp.js';
-import { formatIp, solicitedNodeAddress } from '../../../src/core/wire/ip.js';
 import { readMac } from '../../../src/core/wire/mac.js';
 import type { NdpMessage, NeighborAdvertisement, NeighborSolicitation } from '../../../src/core/wire/ndp.js';
 

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { isMacvlanName, macvlanAlias, macvlanName, MACVLAN_ALIAS_PREFIX } from '../../../src/base/macvlan.js';
 import { decodeMacTest, encodeMacTest, MAX_MACS_PER_TEST_MESSAGE } from '../../../src/core/wire/mac-test.js';
 import { parseMac, derivePlaceholderMac } from '../../../src/core/wire/mac.js';
-import { isMacvlanName, macvlanAlias, macvlanName, MACVLAN_ALIAS_PREFIX } from '../../../src/core/wire/macvlan.js';
 
 const mac = fc
   .uint8Array({ minLength: 6, maxLength: 6 })

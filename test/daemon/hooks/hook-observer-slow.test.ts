@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import type { Fault } from '../../../drivers/scenario/fault.js';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { HookState } from '../../../src/config/model/hook.js';
+import type { HookState } from '../../../src/base/model/hook.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import type { LocalPackageState } from '../../../src/core/environment.js';
 import type { Node } from '../../../src/core/node.js';

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { beforeEach, expect, test, vi } from 'vitest';
-import { HOOK_STATES, type Hook, type HookState } from '../../../src/config/model/hook.js';
+import { HOOK_STATES, type Hook, type HookState } from '../../../src/base/model/hook.js';
 import type { JournalEntry } from '../../../src/core/status.js';
 import { HookRecords } from '../../../src/daemon/hooks/hook-records.js';
 import { HookRunner, WAITING_MAX } from '../../../src/daemon/hooks/hook-runner.js';

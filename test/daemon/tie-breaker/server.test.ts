@@ -16,7 +16,7 @@ import {
   randomVersion,
 } from '../../../drivers/arbiter/tie-breaker/protocol.js';
 import { encryptRecord } from '../../../drivers/arbiter/tie-breaker/record-cipher.js';
-import type { Cluster } from '../../../src/config/cluster.js';
+import type { Cluster } from '../../../src/base/cluster.js';
 import { deriveTransportKey } from '../../../src/config/tie-breaker-credentials.js';
 import type {
   ArbiterCompareAndSwapToken,

@@ -3,7 +3,7 @@ import { createServer, type AddressInfo } from 'node:net';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import type { HealthCheckResultInput } from '../../../drivers/agent/agent-port.js';
 import { CheckQueue } from '../../../drivers/agent/check-queue.js';
-import type { CheckTarget } from '../../../src/config/cluster.js';
+import type { CheckTarget } from '../../../src/base/cluster.js';
 import { describeCheckFailure } from '../../../src/render/wording/checks.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';
 

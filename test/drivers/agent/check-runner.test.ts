@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { createServer as createTls } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
 import { runCheck } from '../../../drivers/agent/check-runner.js';
-import type { CheckTarget } from '../../../src/config/cluster.js';
+import type { CheckTarget } from '../../../src/base/cluster.js';
 import { describeCheckFailure } from '../../../src/render/wording/checks.js';
 import { programs, type Programs } from './inside-program.js';
 

@@ -11,7 +11,7 @@ import {
   UnknownCheckResultTimeout,
 } from '../../../drivers/agent/check-runner.js';
 import { CommandLauncherClient } from '../../../drivers/agent/launcher.js';
-import type { CheckTarget } from '../../../src/config/cluster.js';
+import type { CheckTarget } from '../../../src/base/cluster.js';
 import { describeCheckFailure } from '../../../src/render/wording/checks.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 

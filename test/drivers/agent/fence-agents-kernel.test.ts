@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parseMetadata, readMetadata } from '../../../drivers/agent/metadata.js';
 import { runCommandInSandbox } from '../../../drivers/agent/run-once.js';
-import type { Cluster, FenceAgent } from '../../../src/config/cluster.js';
+import type { Cluster, FenceAgent } from '../../../src/base/cluster.js';
 import {
   canUnfenceRemotely,
   fenceAgentEffectOnAddresses,

@@ -7,7 +7,7 @@ import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest'
 import { SERVICE_WATCH_MS, type RunHealthCheckAction } from '../../../drivers/agent/agent-port.js';
 import { runCheck } from '../../../drivers/agent/check-runner.js';
 import { ServiceWatch } from '../../../drivers/agent/service-watch.js';
-import type { CheckTarget } from '../../../src/config/cluster.js';
+import type { CheckTarget } from '../../../src/base/cluster.js';
 
 const reports: (number | string)[][] = [];
 let watch: ServiceWatch;

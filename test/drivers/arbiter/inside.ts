@@ -5,7 +5,7 @@ import { copyFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { EtcdArbiter } from '../../../drivers/arbiter/etcd.js';
 import { serializeArbiterRecord } from '../../../drivers/arbiter/record.js';
-import type { Cluster } from '../../../src/config/cluster.js';
+import type { Cluster } from '../../../src/base/cluster.js';
 import type { ArbiterAnswer, ArbiterCompareAndSwapToken } from '../../../src/core/membership/arbiter/arbiter-record.js';
 import { clearArbiter } from '../../../src/daemon/arbiter-clearing.js';
 import { checkArbiterEndpoints } from '../../../src/host/quorum/arbiter-readiness.js';

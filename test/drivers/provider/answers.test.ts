@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { runConfiguredCommand } from '../../../drivers/agent/run-once.js';
-import type { ProviderAddress } from '../../../src/config/model/provider-address.js';
+import type { ProviderAddress } from '../../../src/base/model/provider-address.js';
 import { parseProviderAnswer, providerCommandOptions } from '../../../src/core/io/provider-command.js';
 import { ENGLISH } from '../../../src/render/wording/english.js';
 

@@ -13,8 +13,8 @@ import {
 import type { Errno } from '../../../drivers/simulator/kernel/routes.js';
 import { Bridge } from '../../../drivers/simulator/network/bridge.js';
 import { SimulationEnvironment } from '../../../drivers/simulator/wire.js';
+import { isLinkLocal } from '../../../src/base/ip.js';
 import type { Route } from '../../../src/core/input.js';
-import { isLinkLocal } from '../../../src/core/wire/ip.js';
 import { addNamespace, deleteNamespace } from '../../kit/namespace.js';
 import { asRoot, isKernelBefore } from '../linux/inside.js';
 import { KERNEL_BEHAVIORS, type KernelBehavior } from './kernel-facts.js';

@@ -1,6 +1,6 @@
 /** Derives what the clients of a group experience from the injected faults and from the times at which the programs ran. */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { periodsWhere, uncovered, type Period } from '../../../src/simulation/downtime/periods.js';
 import { faultsOf, isDuring, isNodeAbsence, needsOf, packagesOf, type GroupHistory, type Run } from './history.js';
 

@@ -1,7 +1,7 @@
 /** Generates the group history of a seed. All its times are whole seconds. */
 
 import { Random } from '../../../drivers/simulator/random.js';
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { Period } from '../../../src/simulation/downtime/periods.js';
 import { chance, pick } from '../../../src/simulation/explorer/sampling.js';
 import { integer } from '../generate.js';

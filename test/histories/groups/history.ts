@@ -1,6 +1,6 @@
 /** Defines a history of a group of packages (`dependsOn`), in which programs fail and an operator gives commands. */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import type { Period } from '../../../src/simulation/downtime/periods.js';
 
 /** Maps each package of a group to its dependencies. Every group has the database `db`, whose own program never fails. */

@@ -1,6 +1,6 @@
 /** Decides whether one contender serves the clients of a group clearly worse than another. */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { totalLength } from '../../../src/simulation/downtime/downtime.js';
 import { uncovered } from '../../../src/simulation/downtime/periods.js';
 import type { GroupExperience, Outage } from './experience.js';

@@ -5,7 +5,7 @@
 
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { SimulatorLab } from '../../../drivers/simulator/lab.js';
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { clip } from '../../../src/simulation/downtime/periods.js';
 import { parseScenario } from '../../../src/simulation/load.js';
 import { isDuring, isProgramFault, SHAPES, type GroupEvent, type GroupHistory, type Run } from './history.js';

@@ -1,6 +1,6 @@
 /** Lists the prices of the rule for groups. Each is recognized from the history and from the times at which the programs ran. */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { clip, type Period } from '../../../src/simulation/downtime/periods.js';
 import type { TradeOff } from '../trade-offs.js';
 import { hopelessPeriods, servedPeriods, type GroupExperience, type Outage } from './experience.js';

@@ -1,7 +1,7 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import type { PackageProgram } from '../../../src/config/cluster.js';
+import type { PackageProgram } from '../../../src/base/cluster.js';
 import { parseCluster } from '../../../src/config/parse.js';
 import { addressesIn, namesAbsentAddress } from '../../../src/host/programs/absent-address.js';
 import { checkAgentParameters } from '../../../src/host/programs/agent-parameters.js';

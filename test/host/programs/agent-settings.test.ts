@@ -1,8 +1,8 @@
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { programsInStartOrder } from '../../../src/base/configured/package-programs.js';
 import { parseCluster } from '../../../src/config/parse.js';
-import { programsInStartOrder } from '../../../src/core/placement/programs.js';
 import { checkAgentSettings } from '../../../src/host/programs/agent-settings.js';
 import { ocfAgentResource, storageConfigText } from '../../config/storage-file.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';

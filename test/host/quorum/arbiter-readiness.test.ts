@@ -1,7 +1,7 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, it, vi } from 'vitest';
-import type { Arbiter, Cluster } from '../../../src/config/cluster.js';
+import type { Arbiter, Cluster } from '../../../src/base/cluster.js';
 import { checkArbiterCertificates, checkLoopbackArbiterEndpoints } from '../../../src/host/quorum/arbiter-readiness.js';
 import { directoryForSuite } from '../../kit/scoped-directory.js';
 

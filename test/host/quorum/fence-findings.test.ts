@@ -2,7 +2,7 @@
 
 import { describe, expect, test } from 'vitest';
 import type { AgentMetadata, AgentParameter } from '../../../drivers/agent/metadata.js';
-import type { Cluster, FenceAgent } from '../../../src/config/cluster.js';
+import type { Cluster, FenceAgent } from '../../../src/base/cluster.js';
 import { fenceAgentTimeoutMs } from '../../../src/core/membership/fencing/fence-agent.js';
 import { checkFenceAgent, checkFenceChainsFullyIsolate } from '../../../src/host/quorum/fence-findings.js';
 import { fenceAgentTraits } from '../../../src/host/quorum/fence-traits.js';

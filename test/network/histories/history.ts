@@ -1,6 +1,6 @@
 /** Draws random histories of cable faults, and of restarts of the network manager and of batond. */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { seededRandom } from '../../core/health/fabric.js';
 import { NODES, type Nic, type NodeName } from './site.js';
 

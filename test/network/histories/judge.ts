@@ -1,6 +1,6 @@
 /** Judges a history by the replies that its clients received, and by the injected faults. */
 
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { GRACE_MS } from './history.js';
 import type { NodeName } from './site.js';
 

@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Ms } from '../../../src/core/base/time.js';
+import type { Ms } from '../../../src/base/time.js';
 import { Namespace } from '../../drivers/linux/inside.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { GRACE_MS, type Step } from './history.js';

@@ -6,7 +6,7 @@
  */
 
 import { expect, onTestFinished, test } from 'vitest';
-import { batchIntervalMs } from '../../../src/core/base/batching.js';
+import { batchIntervalMs } from '../../../src/base/batching.js';
 import { Node } from '../../../src/core/node.js';
 import { exploreSeed } from '../../../src/simulation/explorer/exploration.js';
 import { strategyForSeed } from '../../../src/simulation/explorer/strategy-registry.js';

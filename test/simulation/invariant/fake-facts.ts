@@ -1,9 +1,9 @@
 /** The configuration of a hand-built world for testing the invariant checkers. */
 
 import { parseRoute } from '../../../drivers/route-text.js';
-import type { Cluster } from '../../../src/config/cluster.js';
+import type { Cluster } from '../../../src/base/cluster.js';
+import type { Ms } from '../../../src/base/time.js';
 import { parseCluster } from '../../../src/config/parse.js';
-import type { Ms } from '../../../src/core/base/time.js';
 import type { Address, Input, Route } from '../../../src/core/input.js';
 import { Node } from '../../../src/core/node.js';
 import type { JournalEntry } from '../../../src/core/status.js';

@@ -4,9 +4,9 @@
  */
 
 import { describe, expect, it } from 'vitest';
+import { macvlanName } from '../../../src/base/macvlan.js';
 import type { Action } from '../../../src/core/action.js';
 import type { Input } from '../../../src/core/input.js';
-import { macvlanName } from '../../../src/core/wire/macvlan.js';
 import { HitlessRestartInvariant } from '../../../src/simulation/invariant/hitless-restart.js';
 import { InvalidInputIgnoredInvariant } from '../../../src/simulation/invariant/inert-input.js';
 import { fakeAddress, FakeFacts, createStateMachine, startedInput, eventFrom } from './fake-facts.js';

@@ -1,6 +1,6 @@
 /** Finds the statements of a node that disagree with what the clients got. "Unknown" is never wrong. */
 
-import type { Cluster } from '../../../src/config/cluster.js';
+import type { Cluster } from '../../../src/base/cluster.js';
 import type { JournalLine } from '../../../src/core/reporting/daemon-status.js';
 import { eventSentence } from '../../../src/render/events/sentence.js';
 import { isDetailEvent } from '../../../src/render/events/verbosity.js';

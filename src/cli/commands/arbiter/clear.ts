@@ -1,5 +1,5 @@
 import { Flags } from '@oclif/core';
-import { configuredArbiter } from '../../../config/model/arbiter.js';
+import { configuredArbiter } from '../../../base/model/arbiter.js';
 import { readClusterFile } from '../../../config/parse.js';
 import { clearArbiter, ArbiterNotClearedError, type ClearArbiterResult } from '../../../daemon/arbiter-clearing.js';
 import { formatTimeSpan } from '../../../render/text/words.js';

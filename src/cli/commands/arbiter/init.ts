@@ -1,6 +1,6 @@
 import { Flags } from '@oclif/core';
+import { configuredArbiter } from '../../../base/model/arbiter.js';
 import { readClusterKeys } from '../../../config/key.js';
-import { configuredArbiter } from '../../../config/model/arbiter.js';
 import { readClusterFile } from '../../../config/parse.js';
 import { JOIN_COMMAND } from '../../../config/tie-breaker-credentials.js';
 import {

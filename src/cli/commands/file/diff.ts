@@ -1,8 +1,8 @@
 import { Args } from '@oclif/core';
 import { createTwoFilesPatch } from 'diff';
+import { withLocalClusterKeySetting } from '../../../base/configured/revision-record.js';
 import { readClusterText } from '../../../config/parse.js';
 import { redactNotifySecretsInText, textWithoutSecrets } from '../../../config/redaction/redacted-config.js';
-import { withLocalClusterKeySetting } from '../../../core/configured/revision-record.js';
 import { colorizerFor } from '../../../render/text/colors.js';
 import { BatonCommand } from '../../command.js';
 import { RevisionHistory } from '../../history.js';

@@ -1,4 +1,4 @@
-import type { RevisionLogEntry } from '../../../core/configured/revision-record.js';
+import type { RevisionLogEntry } from '../../../base/configured/revision-record.js';
 import { colorizerFor } from '../../../render/text/colors.js';
 import { formatTable } from '../../../render/text/table.js';
 import { BatonCommand } from '../../command.js';

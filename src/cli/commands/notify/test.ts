@@ -1,10 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { Args, Flags } from '@oclif/core';
+import { commandOfReceiver } from '../../../base/model/notification.js';
+import { SEVERITIES, type Severity } from '../../../base/model/notify-events.js';
 import { hashId, type NotificationMessage } from '../../../companion/notify/message.js';
 import { deliverMessage, namedReceivers, type Receiver } from '../../../companion/notify/receiver.js';
-import { commandOfReceiver } from '../../../config/model/notification.js';
-import { SEVERITIES, type Severity } from '../../../config/model/notify-events.js';
 import { readClusterFile } from '../../../config/parse.js';
 import { colorizerFor } from '../../../render/text/colors.js';
 import { formatTimeSpan } from '../../../render/text/words.js';

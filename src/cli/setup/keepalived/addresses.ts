@@ -1,8 +1,8 @@
 /** Translates the virtual IPs of an instance into address resources. */
 
-import type { IpPrefix } from '../../../config/cluster.js';
+import type { IpPrefix } from '../../../base/cluster.js';
+import { isLinkLocal } from '../../../base/ip.js';
 import { parsePrefix, prefixContains } from '../../../config/values/address.js';
-import { isLinkLocal } from '../../../core/wire/ip.js';
 import type { NodeFile } from './node-file.js';
 import { KeepalivedError, type KeepalivedStatement } from './statement.js';
 

@@ -1,6 +1,6 @@
 /** Tests the result of an import in the simulator, and words the answers and what the operator can do about them. */
 
-import type { Cluster, Package } from '../../../config/cluster.js';
+import type { Cluster, Package } from '../../../base/cluster.js';
 import { reservedNodeNameProblem } from '../../../config/rules/reserved-names.js';
 import { checkRunsOn } from '../../../core/health/checks/check.js';
 import { joinWithAnd } from '../../../render/text/words.js';

@@ -1,7 +1,7 @@
 /** Tells the simulator, which runs no script, how the checks of an imported package behave. The scripts' text is the only evidence. */
 
-import type { Cluster, HealthCheck, Package } from '../../../config/cluster.js';
-import { hooksOnNode } from '../../../config/model/hook.js';
+import type { Cluster, HealthCheck, Package } from '../../../base/cluster.js';
+import { hooksOnNode } from '../../../base/model/hook.js';
 import { checkRunsOn } from '../../../core/health/checks/check.js';
 import type { QuestionedPackage } from '../../../simulation/what-if/questions.js';
 import type { ImportHost } from './host.js';

@@ -3,7 +3,7 @@
  * Each node's file is translated on its own, and the results are then paired and merged.
  */
 
-import type { Cluster } from '../../../config/cluster.js';
+import type { Cluster } from '../../../base/cluster.js';
 import { ConfigEditor } from '../../../config/editor.js';
 import { movesAddressesBeyondLan } from '../../../config/rules/warnings.js';
 import { keepServingWithoutTarget, stripCommentedConfigSamples, type ConfigDraft } from '../draft.js';

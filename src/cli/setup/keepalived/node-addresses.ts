@@ -1,7 +1,7 @@
 /** Finds the nodes' own addresses in a package. A node whose check tests another node cannot take over when that node fails. */
 
-import type { ClusterNode } from '../../../config/cluster.js';
-import { ADDRESS_IN_TEXT, mentionOf } from '../../../config/model/node-mention.js';
+import type { ClusterNode } from '../../../base/cluster.js';
+import { ADDRESS_IN_TEXT, mentionOf } from '../../../config/node-mention.js';
 import { parseAddress } from '../../../config/values/address.js';
 import type { ImportHost } from './host.js';
 import type { ImportContext } from './node-file.js';

@@ -3,7 +3,7 @@
  * `unimported.ts` reports all others, so that no statement can be dropped silently.
  */
 
-import type { Cluster, ClusterNode, NodeNet } from '../../../config/cluster.js';
+import type { Cluster, ClusterNode, NodeNet } from '../../../base/cluster.js';
 import type { ImportHost } from './host.js';
 import { createCount, type Count } from './limits.js';
 import { statementText, type ImportNotes, type KeepalivedStatement } from './statement.js';

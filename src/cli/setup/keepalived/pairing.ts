@@ -1,7 +1,7 @@
 /** Finds the instances in the nodes' files that belong together, and fills in the nodes whose file is missing. */
 
+import { withZone } from '../../../base/ip.js';
 import { shellWord } from '../../../config/shell-quote.js';
-import { withZone } from '../../../core/wire/ip.js';
 import type { ImportedAddress } from './addresses.js';
 import { withAddressesOf } from './node-addresses.js';
 import type { ImportContext } from './node-file.js';

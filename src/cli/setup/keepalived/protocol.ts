@@ -1,6 +1,6 @@
 /** Reads the VRRP settings of an instance that decide which node is the master, and reports those that baton replaces. */
 
-import type { Cluster } from '../../../config/cluster.js';
+import type { Cluster } from '../../../base/cluster.js';
 import { parseAddress } from '../../../config/values/address.js';
 import type { NodeFile } from './node-file.js';
 import type { KeepalivedStatement } from './statement.js';

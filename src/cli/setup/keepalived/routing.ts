@@ -1,8 +1,8 @@
 /** Translates `virtual_routes` and `virtual_rules` into the arguments of ip(8) that `route` and `rule` resources take. */
 
+import { isLinkLocal } from '../../../base/ip.js';
 import { parseAddress, parsePrefix } from '../../../config/values/address.js';
 import { findRouteDestination } from '../../../config/values/route.js';
-import { isLinkLocal } from '../../../core/wire/ip.js';
 import { subnetHolds } from '../survey.js';
 import { underlyingNic, type ImportedAddress } from './addresses.js';
 import type { NodeFile } from './node-file.js';

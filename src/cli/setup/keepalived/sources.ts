@@ -1,7 +1,7 @@
 /** Decides which node each file on the command line belongs to, and parses the file as that node would. */
 
 import { existsSync } from 'node:fs';
-import type { ClusterNode } from '../../../config/cluster.js';
+import type { ClusterNode } from '../../../base/cluster.js';
 import { unknownNameMessage } from '../../../config/problem.js';
 import type { ImportContext, NodeSource } from './node-file.js';
 import { nodeWithAddress } from './protocol.js';

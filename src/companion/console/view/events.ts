@@ -1,6 +1,6 @@
 /** Renders the list of events, and the details of one event: its cause, its evidence and the events just before it. */
 
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { explainCause } from '../../../render/events/causes.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
 import { evidenceText } from '../../../render/text/events-text.js';

@@ -1,6 +1,6 @@
 /** Renders all regions of the page that show the current state. */
 
-import { configuredArbiter } from '../../../config/model/arbiter.js';
+import { configuredArbiter } from '../../../base/model/arbiter.js';
 import { markup } from '../../../render/html/markup.js';
 import { pluralize } from '../../../render/text/words.js';
 import { consoleServiceStates, peerReports } from '../problems.js';

@@ -1,6 +1,6 @@
 /** Gives each network a color and a line pattern, so that it can be recognized without color too. */
 
-import type { Cluster } from '../../../config/cluster.js';
+import type { Cluster } from '../../../base/cluster.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
 
 /** The numbers of classes in parts.css. They have no common divisor, so a combination repeats only after 30 networks. */

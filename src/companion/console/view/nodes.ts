@@ -3,7 +3,7 @@
  * block virtual IPs without a lease), and the heartbeat paths to it.
  */
 
-import type { ClusterNode } from '../../../config/cluster.js';
+import type { ClusterNode } from '../../../base/cluster.js';
 import type { MembershipStatus, NicStatus, NodeStatus } from '../../../core/status.js';
 import { describeAlarms } from '../../../render/alarm/describe.js';
 import type { ScenarioLayoutNic } from '../../../render/charts/site-layout.js';

@@ -1,8 +1,8 @@
 /** Renders the large and the small chart of one path's round-trip time and loss. */
 
 import { scaleLinear } from 'd3-scale';
+import type { Ms } from '../../../base/time.js';
 import { DAY_MS, mergePoints, type LinkHistoryPoint } from '../../../client/link-history.js';
-import type { Ms } from '../../../core/base/time.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
 import { formatLatency, formatLoss } from '../../../render/text/link-words.js';
 import { column, latencyScaleEnd, LOSS_COLORS, periodsOf, smoke, spreadOf, type Period, type Scale } from './smoke.js';

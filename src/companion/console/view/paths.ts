@@ -1,8 +1,8 @@
 /** Renders the panel of charts: a large one of the selected or the worst path, and small ones of all paths, worst first. */
 
+import type { Ms } from '../../../base/time.js';
 import type { Control } from '../../../client/control.js';
 import { mergePoints, type LinkHistory, type LinkHistoryPoint } from '../../../client/link-history.js';
-import type { Ms } from '../../../core/base/time.js';
 import type { PathQualityStatus } from '../../../core/reporting/link-status.js';
 import type { NodeStatus } from '../../../core/status.js';
 import { markup, type Markup } from '../../../render/html/markup.js';

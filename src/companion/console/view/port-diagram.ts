@@ -3,7 +3,7 @@
  * not know how the switches are connected to each other, so each has an uplink to one backbone.
  */
 
-import { pingTargetsOf } from '../../../core/configured/routed.js';
+import { pingTargetsOf } from '../../../base/configured/routed.js';
 import type { FaultPlace } from '../../../core/reporting/link-status.js';
 import { isNodeOnline } from '../../../render/alarm/heard.js';
 import { markup, type Markup } from '../../../render/html/markup.js';

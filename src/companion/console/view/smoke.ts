@@ -3,8 +3,8 @@
  * line through it is the median, whose color shows the loss. A period with loss also has a shaded background.
  */
 
+import type { Ms } from '../../../base/time.js';
 import type { LatencySpread, LinkHistoryPoint } from '../../../client/link-history.js';
-import type { Ms } from '../../../core/base/time.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
 
 export type Scale = (value: number) => number;

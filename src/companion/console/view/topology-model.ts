@@ -1,8 +1,8 @@
 /** Converts the running cluster into the topology model that the HTML reports use. */
 
-import type { ClusterNode } from '../../../config/cluster.js';
-import { configuredArbiter } from '../../../config/model/arbiter.js';
-import { pingTargetsOf } from '../../../core/configured/routed.js';
+import type { ClusterNode } from '../../../base/cluster.js';
+import { pingTargetsOf } from '../../../base/configured/routed.js';
+import { configuredArbiter } from '../../../base/model/arbiter.js';
 import type { ScenarioLayout, ScenarioLayoutNic } from '../../../render/charts/site-layout.js';
 import { isLinkMonitor, type ConsoleSnapshot } from '../snapshot.js';
 import { bondPortsOf } from './link-marks.js';

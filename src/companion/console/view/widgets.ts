@@ -1,6 +1,6 @@
 /** Provides the small HTML elements from which the page is built. */
 
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { markup, trustedMarkup, type MarkupContent, type Markup } from '../../../render/html/markup.js';
 import { colorNameForNode, type PaletteColorName } from '../../../render/html/palette.js';
 import type { AdminActionRequest } from '../protocol.js';

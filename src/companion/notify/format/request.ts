@@ -1,6 +1,6 @@
 /** Builds a webhook's request from its `format` or `template`. */
 
-import type { WebhookDestination } from '../../../config/model/notification.js';
+import type { WebhookDestination } from '../../../base/model/notification.js';
 import { fillTemplate } from '../../../config/values/webhook-template.js';
 import { messageHeadline, type NotificationMessage } from '../message.js';
 import { alertmanagerBody, pagerDutyBody } from './alerts.js';

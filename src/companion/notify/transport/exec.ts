@@ -1,6 +1,6 @@
 /** Delivers a message to a command, as JSON on stdin and with its main fields in environment variables. */
 
-import type { ExecDestination } from '../../../config/model/notification.js';
+import type { ExecDestination } from '../../../base/model/notification.js';
 import { NotifyCommandError, runNotifyCommand } from '../../../host/notify-command.js';
 import { messageHeadline, truncateText, type NotificationMessage } from '../message.js';
 import { MessageRejectedError } from './rejected.js';

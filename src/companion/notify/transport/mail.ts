@@ -1,7 +1,7 @@
 /** Delivers a message as a plain text email. */
 
 import MailComposer from 'nodemailer/lib/mail-composer';
-import type { MailDestination } from '../../../config/model/notification.js';
+import type { MailDestination } from '../../../base/model/notification.js';
 import { messageHeadline, messageParagraphs, SUBJECT_MAX, truncateText, type NotificationMessage } from '../message.js';
 import { submitMail } from './smtp.js';
 

@@ -1,7 +1,7 @@
 /** Delivers a message as an SNMPv2c trap or inform, as defined in docs/samples/BATON-MIB.txt. */
 
 import snmp from 'net-snmp';
-import type { SnmpDestination } from '../../../config/model/notification.js';
+import type { SnmpDestination } from '../../../base/model/notification.js';
 import { messageHeadline, truncateText, type NotificationMessage } from '../message.js';
 import { lookupHost } from './host-lookup.js';
 

@@ -6,7 +6,7 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { connect } from 'node:net';
-import { SYSLOG_FACILITIES, type SyslogDestination } from '../../../config/model/notification.js';
+import { SYSLOG_FACILITIES, type SyslogDestination } from '../../../base/model/notification.js';
 import { urlHostWithoutBrackets, parseServerUrl } from '../../../config/values/server-url.js';
 import { messageHeadline, truncateText, type NotificationMessage } from '../message.js';
 import { lookup, lookupHost } from './host-lookup.js';

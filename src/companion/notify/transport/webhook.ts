@@ -3,7 +3,7 @@
 import { createHmac } from 'node:crypto';
 import { once } from 'node:events';
 import { STATUS_CODES, type IncomingMessage } from 'node:http';
-import type { WebhookDestination } from '../../../config/model/notification.js';
+import type { WebhookDestination } from '../../../base/model/notification.js';
 import { webhookRequest } from '../format/request.js';
 import type { NotificationMessage } from '../message.js';
 import { openPostRequest } from './http-request.js';

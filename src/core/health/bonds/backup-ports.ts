@@ -5,7 +5,7 @@
  * a peer's poll that reaches both ports is as good as one of this node.
  */
 
-import { NEVER, type Ms } from '../../base/time.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { PortVerdict } from '../../reporting/bond-status.js';
 import { ETHERTYPE_POLL, readEtherType } from '../../wire/ethernet.js';
 import { decodePoll, POLL_VERSION } from '../../wire/poll.js';

@@ -5,8 +5,8 @@
  *   LACP            every member sends polls and pings of its own (`lacp-members.ts`)
  */
 
-import type { BondPortsMode } from '../../../config/cluster.js';
-import { isDeepEqual } from '../../base/equality.js';
+import type { BondPortsMode } from '../../../base/cluster.js';
+import { isDeepEqual } from '../../../base/equality.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { LagPort } from '../../input.js';
 import type { PortFrameInput } from '../../io/bond-io.js';

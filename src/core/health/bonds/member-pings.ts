@@ -3,9 +3,9 @@
  * a switch that connects only the nodes.
  */
 
-import { NEVER, type Ms } from '../../base/time.js';
+import { ipFamily } from '../../../base/ip.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import { decodeEchoFrame, encodeEchoFrame, type EchoFrame } from '../../wire/icmp-echo.js';
-import { ipFamily } from '../../wire/ip.js';
 import { MEMBER_PING_ID } from '../../wire/member-poll.js';
 import type { BondedNic } from '../interfaces/nic-state.js';
 import type { HealthContext, HealthContextWithoutActions } from '../state.js';

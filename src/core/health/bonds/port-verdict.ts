@@ -1,6 +1,6 @@
 /** Changes the verdict on a port of a bond, and logs the beginning and the end of a failure. */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { PortVerdict } from '../../reporting/bond-status.js';
 import { logEvent, recordDecision } from '../../reporting/journal.js';
 import type { BondedNic } from '../interfaces/nic-state.js';

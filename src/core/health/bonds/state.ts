@@ -1,8 +1,8 @@
 /** Defines what a NIC knows about the ports of its bond. Each VLAN of a bond has its own record, because a switch port can lack one VLAN. */
 
-import type { Hold } from '../../base/avoidance.js';
-import type { Ms } from '../../base/time.js';
-import { isRoutedNet } from '../../configured/routed.js';
+import type { Hold } from '../../../base/avoidance.js';
+import { isRoutedNet } from '../../../base/configured/routed.js';
+import type { Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { LagPort } from '../../input.js';
 import type { BondObservation } from '../../io/bond-io.js';

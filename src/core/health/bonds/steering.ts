@@ -8,8 +8,8 @@
  * The bond never fails back, and the bonding driver keeps watching the carriers, so nothing needs to be undone when batond ends.
  */
 
-import { isHeld, nextHold } from '../../base/avoidance.js';
-import type { Ms } from '../../base/time.js';
+import { isHeld, nextHold } from '../../../base/avoidance.js';
+import type { Ms } from '../../../base/time.js';
 import type { Cause } from '../../reporting/cause.js';
 import { logEvent, recordDecision } from '../../reporting/journal.js';
 import type { BondedNic, NetState, NicState } from '../interfaces/nic-state.js';

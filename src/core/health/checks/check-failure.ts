@@ -3,9 +3,9 @@
  * maintenance file or a readiness endpoint fails on purpose, and does so with a prompt answer.
  */
 
-import type { CheckTarget, HealthCheck, Package } from '../../../config/cluster.js';
-import type { Ms } from '../../base/time.js';
-import { commandOfCheck, traitsOfCheck } from '../../configured/check-kinds.js';
+import type { CheckTarget, HealthCheck, Package } from '../../../base/cluster.js';
+import { commandOfCheck, traitsOfCheck } from '../../../base/configured/check-kinds.js';
+import type { Ms } from '../../../base/time.js';
 import type { HealthCheckState, HealthState } from '../state.js';
 
 /** A failing check that is no sign of maintenance. With `isHung`, the service did not answer at all. */

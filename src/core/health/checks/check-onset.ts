@@ -3,7 +3,7 @@
  * a crash is confirmed sooner than other failures.
  */
 
-import { NEVER } from '../../base/time.js';
+import { NEVER } from '../../../base/time.js';
 import { type CheckOnset, decodeCheckOnsets, encodeCheckOnsets } from '../../wire/check-onset.js';
 import type { HeartbeatPart } from '../../wire/part.js';
 import {

@@ -3,8 +3,8 @@
  * failed together with another does not claim to be healthier until that one has had the time to pass too.
  */
 
-import type { HealthCheck } from '../../../config/cluster.js';
-import type { Ms } from '../../base/time.js';
+import type { HealthCheck } from '../../../base/cluster.js';
+import type { Ms } from '../../../base/time.js';
 import type { HealthCheckState } from '../state.js';
 
 /** Records the first pass after a failed attempt. `failure` is the highest known number of a failure of the package. */

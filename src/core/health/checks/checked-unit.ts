@@ -1,7 +1,7 @@
 /** Recognizes the health checks that test a systemd unit or a process, so that the advice can name what to restart. */
 
-import type { CheckTarget } from '../../../config/cluster.js';
-import { commandOfCheck, processNameOfCheck } from '../../configured/check-kinds.js';
+import type { CheckTarget } from '../../../base/cluster.js';
+import { commandOfCheck, processNameOfCheck } from '../../../base/configured/check-kinds.js';
 
 const UNIT_TEST =
   /^(?:\S*\/)?systemctl (?:-q |--quiet )?(?:is-active|status) (?:-q |--quiet )?(\w[\w@.:-]*)(?: -q| --quiet)?$/;

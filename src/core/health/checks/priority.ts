@@ -1,6 +1,6 @@
 /** Computes a node's effective priority for a package from its base priority and the weighted checks, as keepalived does. */
 
-import type { HealthCheck, Package } from '../../../config/cluster.js';
+import type { HealthCheck, Package } from '../../../base/cluster.js';
 
 /** The priority of VRRP's address owner (RFC 5798, 5.2.4). Weights never change it, and no other priority reaches it. */
 const OWNER_PRIORITY = 255;

@@ -5,10 +5,11 @@
  * precise but never wrong, and the alarm is raised and cleared only on proof.
  */
 
-import { NEVER, type Ms } from '../../base/time.js';
+import { MAX_CLOCK_RATE_ERROR } from '../../../base/lease-duration.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { AlarmKey } from '../../reporting/alarm-key.js';
 import { clearAlarm, raiseAlarm, recordDecision } from '../../reporting/journal.js';
-import { MAX_CLOCK_RATE_ERROR, decodeClock, encodeClock } from '../../wire/clock.js';
+import { decodeClock, encodeClock } from '../../wire/clock.js';
 import type { HeartbeatPart } from '../../wire/part.js';
 import type { HealthContext } from '../state.js';
 import type { ClockSample, ClockState, PeerState } from './peer-state.js';

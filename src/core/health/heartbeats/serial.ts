@@ -7,8 +7,8 @@
  * even though the line works, because it carries less information and is a single slow wire.
  */
 
-import type { ClusterNode } from '../../../config/cluster.js';
-import { NEVER, type Ms } from '../../base/time.js';
+import type { ClusterNode } from '../../../base/cluster.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { Input } from '../../input.js';
 import type { KeyId } from '../../wire/crypto.js';

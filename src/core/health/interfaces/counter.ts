@@ -11,7 +11,7 @@
  * between updates is not stalled. The update interval is learned from frames that are received first and counted later.
  */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { NicCounters } from '../../input.js';
 import type { HealthContextWithoutActions } from '../state.js';
 import type { NicState } from './nic-state.js';

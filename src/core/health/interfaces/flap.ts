@@ -4,9 +4,9 @@
  * that no window contains more than `flapMax` failbacks.
  */
 
-import type { Net } from '../../../config/cluster.js';
-import { isHeld, nextHold } from '../../base/avoidance.js';
-import type { Ms } from '../../base/time.js';
+import { isHeld, nextHold } from '../../../base/avoidance.js';
+import type { Net } from '../../../base/cluster.js';
+import type { Ms } from '../../../base/time.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import type { HealthContext } from '../state.js';
 import type { NicState } from './nic-state.js';

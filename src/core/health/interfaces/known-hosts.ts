@@ -3,9 +3,9 @@
  * answer in the receive counter and among the sampled senders, as it does any other frame.
  */
 
-import type { Ms } from '../../base/time.js';
+import { ipFamily, isLinkLocal, samePrefix } from '../../../base/ip.js';
+import type { Ms } from '../../../base/time.js';
 import { arpRequest } from '../../wire/arp.js';
-import { ipFamily, isLinkLocal, samePrefix } from '../../wire/ip.js';
 import { bridgedNetName } from '../poller/bridged.js';
 import type { HealthContext, HealthContextWithoutActions } from '../state.js';
 import { buildTargetSolicitation, ownSenderAddress, unownedSenderAddress } from '../targets/target-frames.js';

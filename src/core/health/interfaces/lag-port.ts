@@ -1,7 +1,7 @@
 /** Logs the changes that the kernel reports for the ports of a bond or team. `bonds/` tests those ports. */
 
+import type { Ms } from '../../../base/time.js';
 import type { Action } from '../../action.js';
-import type { Ms } from '../../base/time.js';
 import type { LagPort } from '../../input.js';
 import type { Cause } from '../../reporting/cause.js';
 import { recordDecision } from '../../reporting/journal.js';

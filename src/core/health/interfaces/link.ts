@@ -3,7 +3,7 @@
  * take effect immediately.
  */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { NicObservation } from '../../input.js';
 import { restartWindow } from '../poller/window.js';
 import type { NicState, LinkState } from './nic-state.js';

@@ -3,8 +3,8 @@
  * polling, and a repair often causes no missed frame that would start it. Silence is no evidence, and reopens nothing.
  */
 
-import { isHeld, nextHold } from '../../base/avoidance.js';
-import { NEVER, type Ms } from '../../base/time.js';
+import { isHeld, nextHold } from '../../../base/avoidance.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { HealthReason } from '../../status.js';
 import { lastTimeNodeReceivedFromNic } from '../poller/connectivity.js';
 import { enterFullPolling } from '../poller/poller.js';

@@ -3,8 +3,8 @@
  * they are tested at the fast rate (full polling), and the recovering NICs that are waiting for their up delay.
  */
 
-import type { Net } from '../../../config/cluster.js';
-import { NEVER, type Ms } from '../../base/time.js';
+import type { Net } from '../../../base/cluster.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { Cause } from '../../reporting/cause.js';
 import type { DownReason, NicUpCaveat } from '../../status.js';
 import { steerBond } from '../bonds/steering.js';

@@ -1,7 +1,7 @@
 /** Defines the health stage's state for this node's NICs and networks, as plain data. */
 
-import type { Hold } from '../../base/avoidance.js';
-import type { Ms } from '../../base/time.js';
+import type { Hold } from '../../../base/avoidance.js';
+import type { Ms } from '../../../base/time.js';
 import type { LagPort } from '../../input.js';
 import type { StandbyFault } from '../../reporting/status-details.js';
 import type { NicHealth, HealthReason } from '../../status.js';

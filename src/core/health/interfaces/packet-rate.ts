@@ -1,6 +1,6 @@
 /** Derives a NIC's packets per second from the poller's readings of its counters. Only the status uses the result. */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { PacketRates } from '../../status.js';
 
 export interface PacketSample {

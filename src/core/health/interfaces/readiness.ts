@@ -1,14 +1,14 @@
 /** Updates whether each standby NIC would work if it were needed now and, if not, the reasons. */
 
-import type { NodeNet } from '../../../config/cluster.js';
-import { isDeepEqual } from '../../base/equality.js';
+import type { NodeNet } from '../../../base/cluster.js';
+import { isDeepEqual } from '../../../base/equality.js';
+import { isLinkLocal } from '../../../base/ip.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { CarrierDependence, NicObservation } from '../../input.js';
 import { hidesAdvertisedGateway } from '../../io/advertised-gateway.js';
 import { isMovableAddress } from '../../io/movable-address.js';
 import { clearAlarm, logEvent, raiseAlarm } from '../../reporting/journal.js';
 import type { StandbyFault } from '../../reporting/status-details.js';
-import { isLinkLocal } from '../../wire/ip.js';
 import type { HealthContext } from '../state.js';
 import type { NetState, NicState } from './nic-state.js';
 

@@ -3,8 +3,8 @@
  * target, nothing shows which side has the clients, so the alarm leaves the decision to the operator.
  */
 
-import { NEVER, type Ms } from '../../base/time.js';
-import { clientNetsByPackage } from '../../configured/client-nets.js';
+import { clientNetsByPackage } from '../../../base/configured/client-nets.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { unpackNicHealth, unpackNicHealthReason } from '../../wire/nic-report.js';
 import type { PeerState } from '../heartbeats/peer-state.js';

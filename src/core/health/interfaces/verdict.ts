@@ -1,7 +1,7 @@
 /** Changes a NIC's health verdict. All changes go through `setNicVerdict`, which writes them to the event log. */
 
-import type { Net } from '../../../config/cluster.js';
-import { NEVER, type Ms } from '../../base/time.js';
+import type { Net } from '../../../base/cluster.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { Cause } from '../../reporting/cause.js';
 import { recordDecision } from '../../reporting/journal.js';
 import type { HealthReason, NicHealth } from '../../status.js';

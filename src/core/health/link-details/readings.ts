@@ -1,8 +1,8 @@
 /** Stores the driver's readings of the local NICs, and derives their load and the details that the status shows. */
 
-import { isDeepEqual } from '../../base/equality.js';
-import { NEVER, type Ms } from '../../base/time.js';
-import { retainEntries } from '../../configured/removed-names.js';
+import { retainEntries } from '../../../base/configured/removed-names.js';
+import { isDeepEqual } from '../../../base/equality.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { DeviceReading, LinksReadInput } from '../../io/link-reading.js';
 import { isMovableAddress } from '../../io/movable-address.js';
 import type { LinkDetails, SwitchPort } from '../../reporting/link-status.js';

@@ -3,7 +3,7 @@
  * and then ever more rarely.
  */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { decodeLinkDetailsReport, encodeLinkDetailsReport } from '../../wire/link-details-report.js';
 import type { HeartbeatPart } from '../../wire/part.js';
 import type { PeerState } from '../heartbeats/peer-state.js';

@@ -1,6 +1,6 @@
 /** Defines what the health stage knows about the speed, load and switch port of each NIC. */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { DeviceReading } from '../../io/link-reading.js';
 import type { SharedLinkDetails } from '../../wire/link-details-report.js';
 

@@ -4,9 +4,9 @@
  * per bridged network, while addresses, heartbeat paths and packages refer to configured networks.
  */
 
-import type { Cluster, ClusterNode, Net, PingTarget } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../base/computed-once.js';
-import { pingTargetsOf } from '../../configured/routed.js';
+import type { Cluster, ClusterNode, Net, PingTarget } from '../../../base/cluster.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
+import { pingTargetsOf } from '../../../base/configured/routed.js';
 import type { NodeEnvironment } from '../../environment.js';
 
 interface BridgedNets {

@@ -4,7 +4,7 @@
  * senders that were received and the ones that were not.
  */
 
-import { NEVER, type Ms } from '../../base/time.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { PollFrame, ConnectivityRow, ConnectivityEntry } from '../../wire/poll-content.js';
 import { AGE_NO_FRAME_RECEIVED } from '../../wire/poll.js';
 import type { NetState, PeerNicReport, NicState, NicKey } from '../interfaces/nic-state.js';

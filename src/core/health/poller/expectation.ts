@@ -3,7 +3,7 @@
  * ones.
  */
 
-import { FAR_FUTURE, type Ms } from '../../base/time.js';
+import { FAR_FUTURE, type Ms } from '../../../base/time.js';
 import type { PollFrame } from '../../wire/poll-content.js';
 import type { NetState, NicState, NicKey } from '../interfaces/nic-state.js';
 import { nicsWithCarrier, type HealthState, type HealthContextWithoutActions } from '../state.js';

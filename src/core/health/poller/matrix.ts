@@ -11,7 +11,7 @@
  * absorb the jitter between the nodes' timers.
  */
 
-import { NEVER, type Ms } from '../../base/time.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { NetState, NicKey, NicState } from '../interfaces/nic-state.js';
 import { nicsWithCarrier, nodeOf, type HealthContextWithoutActions } from '../state.js';
 import { receptionTimesInReport, TURNS_MAX } from './connectivity.js';

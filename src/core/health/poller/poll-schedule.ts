@@ -6,7 +6,7 @@
  *   polls      ───┬──────┬──────┬───────┬──   slightly more than `poll` apart, until a heartbeat comes just before one
  */
 
-import { FAR_FUTURE, type Ms } from '../../base/time.js';
+import { FAR_FUTURE, type Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { NetState } from '../interfaces/nic-state.js';
 import type { HealthState, HealthContextWithoutActions } from '../state.js';

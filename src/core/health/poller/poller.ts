@@ -12,8 +12,8 @@
  * sides of a cut trunk monitored and lets a repaired NIC be noticed.
  */
 
-import { nextBackOffMs } from '../../base/back-off.js';
-import { NEVER, type Ms } from '../../base/time.js';
+import { nextBackOffMs } from '../../../base/back-off.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { Cause } from '../../reporting/cause.js';
 import type { PollFrame, PollKind } from '../../wire/poll-content.js';
 import { encodePoll, POLL_MULTICAST_MAC } from '../../wire/poll.js';

@@ -8,7 +8,7 @@
  *   segment 1  alpha/eth0 alpha/hb0 beta/eth0 beta/hb0     several nodes have both NICs here, so the networks are joined
  */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { CablingFinding, SegmentNic } from '../../reporting/alarm.js';
 import type { NetState, NicState, NicKey } from '../interfaces/nic-state.js';
 import { nicsWithCarrier, nicKey, type HealthContextWithoutActions } from '../state.js';

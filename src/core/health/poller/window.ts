@@ -7,7 +7,7 @@
  * shows in either direction, because one bad cable affects every pair that includes it.
  */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { NetState, NicState, PollReceptionFromSender } from '../interfaces/nic-state.js';
 import type { HealthContextWithoutActions } from '../state.js';

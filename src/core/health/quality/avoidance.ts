@@ -11,9 +11,9 @@
  * A new fault leaves `recovered` in the same two ways as `clean`.
  */
 
-import type { Hold } from '../../base/avoidance.js';
-import { backOffDelayMs } from '../../base/back-off.js';
-import type { Ms } from '../../base/time.js';
+import type { Hold } from '../../../base/avoidance.js';
+import { backOffDelayMs } from '../../../base/back-off.js';
+import type { Ms } from '../../../base/time.js';
 import type { NicState } from '../interfaces/nic-state.js';
 import { bridgedNetConfig } from '../poller/bridged.js';
 import type { HealthContextWithoutActions } from '../state.js';

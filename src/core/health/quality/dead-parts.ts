@@ -1,6 +1,6 @@
 /** Logs a dead trunk or switch, which raises no alarm of its own, so that the event log still names it after the repair. */
 
-import { NEVER, type Ms } from '../../base/time.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import { logEvent } from '../../reporting/journal.js';
 import type { LinkFaultStatus } from '../../reporting/link-status.js';
 import type { NetState } from '../interfaces/nic-state.js';

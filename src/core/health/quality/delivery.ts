@@ -3,9 +3,9 @@
  * sender is known to owe frames, and only if the receiver's own record is at hand. Every other path is unknown.
  */
 
-import type { Cluster } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../base/computed-once.js';
-import { NEVER, type Ms } from '../../base/time.js';
+import type { Cluster } from '../../../base/cluster.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { HealthReason } from '../../status.js';
 import { unpackNicHealth, unpackNicHealthReason } from '../../wire/nic-report.js';
 import { configuredNicNames } from '../interfaces/nic-index.js';

@@ -4,7 +4,7 @@
  * it has worked since before those outages (`steadiness.ts`), and if the probes between the outages have passed in both directions.
  */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { Tally } from '../../wire/link-probe.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { bridgedNetConfig } from '../poller/bridged.js';

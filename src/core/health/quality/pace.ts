@@ -1,8 +1,8 @@
 /** Derives the intervals of the loss measurement from `poll`. The figures in the comments are for the default. */
 
-import type { Cluster } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../base/computed-once.js';
-import type { Ms } from '../../base/time.js';
+import type { Cluster } from '../../../base/cluster.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
+import type { Ms } from '../../../base/time.js';
 
 /** The bounds of the time for which traffic does not return to a NIC that it has left. They do not depend on `poll`. */
 export const FIRST_HOLD_MS: Ms = 300_000;

@@ -5,9 +5,9 @@
  *     └──────a burst, which may come again──────▶
  */
 
-import { nextBackOffMs } from '../../base/back-off.js';
-import type { Ms } from '../../base/time.js';
-import { isRoutedNet } from '../../configured/routed.js';
+import { nextBackOffMs } from '../../../base/back-off.js';
+import { isRoutedNet } from '../../../base/configured/routed.js';
+import type { Ms } from '../../../base/time.js';
 import type { ProbeRate } from '../../wire/link-probe.js';
 import { HEARTBEATS_PER_IDLE_PATH_CHECK, isActiveHeartbeatPath } from '../heartbeats/path.js';
 import type { HeartbeatPathState, PeerState } from '../heartbeats/peer-state.js';

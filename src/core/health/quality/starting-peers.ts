@@ -3,7 +3,7 @@
  * moment, but the history would keep that for a year.
  */
 
-import { NEVER, type Ms } from '../../base/time.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { PeerState } from '../heartbeats/peer-state.js';
 import type { HealthContextWithoutActions } from '../state.js';
 import { paceOf } from './pace.js';

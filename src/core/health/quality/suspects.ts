@@ -3,7 +3,7 @@
  * which switch a NIC is on, but not how the switches are connected, so a trunk is any cut between two groups of NICs.
  */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { Attachment, FaultPlace } from '../../reporting/link-status.js';
 import { nodeOf } from '../state.js';
 

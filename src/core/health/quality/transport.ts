@@ -6,8 +6,8 @@
  *                                    └────nothing passes─────▶ returning ──▶ tried, until the heartbeats pass again
  */
 
-import { backOffDelayMs } from '../../base/back-off.js';
-import { NEVER } from '../../base/time.js';
+import { backOffDelayMs } from '../../../base/back-off.js';
+import { NEVER } from '../../../base/time.js';
 import { NO_ADDRESS } from '../../wire/heartbeat-frame.js';
 import type { HeartbeatPathState } from '../heartbeats/peer-state.js';
 import { receivesPollFrames } from '../heartbeats/sign-of-life.js';

@@ -1,6 +1,6 @@
 /** Counts the lost requests to the ping targets while loss is suspected, as the evidence of a third party, the witness. */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { WitnessKind } from '../../wire/link-probe.js';
 import type { NicState } from '../interfaces/nic-state.js';
 import type { HealthContextWithoutActions } from '../state.js';

@@ -3,13 +3,13 @@
  * because a router that ignores pings may still forward.
  */
 
-import type { Cluster, Package } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../base/computed-once.js';
-import { clientNetsByPackage } from '../../configured/client-nets.js';
-import { isRoutedPackage } from '../../configured/routed.js';
+import type { Cluster, Package } from '../../../base/cluster.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
+import { clientNetsByPackage } from '../../../base/configured/client-nets.js';
+import { isRoutedPackage } from '../../../base/configured/routed.js';
+import { ipFamily, samePrefix } from '../../../base/ip.js';
 import type { NicObservation, Route } from '../../input.js';
 import type { MissingRoute } from '../../wire/health-flags.js';
-import { ipFamily, samePrefix } from '../../wire/ip.js';
 import type { HealthContextWithoutActions } from '../state.js';
 
 /** The addresses of one family that clients reach through a router, on one network. */

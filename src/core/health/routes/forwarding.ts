@@ -1,7 +1,7 @@
 /** Tells a router that limits its ping replies from one that has failed. */
 
-import { isRoutedNet } from '../../configured/routed.js';
-import { ipFamily, samePrefix, withoutZone } from '../../wire/ip.js';
+import { isRoutedNet } from '../../../base/configured/routed.js';
+import { ipFamily, samePrefix, withoutZone } from '../../../base/ip.js';
 import type { HealthContextWithoutActions } from '../state.js';
 
 /**

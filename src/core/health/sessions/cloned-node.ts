@@ -11,12 +11,12 @@
  * clone's MAC.
  */
 
-import { NEVER } from '../../base/time.js';
-import { isRoutedNet } from '../../configured/routed.js';
+import { isRoutedNet } from '../../../base/configured/routed.js';
+import { ipFamily } from '../../../base/ip.js';
+import { NEVER } from '../../../base/time.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import { gratuitousArpRequest } from '../../wire/arp.js';
 import { NO_ADDRESS } from '../../wire/heartbeat-frame.js';
-import { ipFamily } from '../../wire/ip.js';
 import { unsolicitedAdvertisement } from '../../wire/ndp.js';
 import type { PollFrame } from '../../wire/poll-content.js';
 import type { PeerSession } from '../heartbeats/peer-state.js';

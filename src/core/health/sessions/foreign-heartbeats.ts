@@ -3,7 +3,7 @@
  * configuration. Each alarm clears when those heartbeats stop.
  */
 
-import { NEVER, type Ms } from '../../base/time.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import type { PeerState } from '../heartbeats/peer-state.js';
 import type { HealthContext } from '../state.js';

@@ -8,7 +8,7 @@
  *      └──the file holds one────── all nodes retire the older key
  */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { Input } from '../../input.js';
 import { clearAlarm, hasAlarms, logEvent, raiseAlarm, recordDecision } from '../../reporting/journal.js';

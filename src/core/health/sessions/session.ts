@@ -11,7 +11,7 @@
  * - Within one incarnation, each sending NIC's sequence number only increases.
  */
 
-import { NEVER } from '../../base/time.js';
+import { NEVER } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { PollFrame, PollSession } from '../../wire/poll-content.js';
 import type { PeerSession } from '../heartbeats/peer-state.js';

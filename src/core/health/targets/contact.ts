@@ -1,6 +1,6 @@
 /** Counts the requests that a ping target has answered or missed, whether they were pings or ARP and NDP requests. */
 
-import { NEVER, type Ms } from '../../base/time.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { NicState } from '../interfaces/nic-state.js';
 import { updateLossEstimate } from '../poller/loss-estimate.js';

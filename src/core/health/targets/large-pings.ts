@@ -3,7 +3,7 @@
  * NICs, nothing else can show which of them is at fault.
  */
 
-import { NEVER } from '../../base/time.js';
+import { NEVER } from '../../../base/time.js';
 import { paceOf } from '../quality/pace.js';
 import { isUnderTest, recordWitnessRequest } from '../quality/witness.js';
 import type { HealthContext } from '../state.js';

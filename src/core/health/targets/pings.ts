@@ -7,7 +7,7 @@
  *      └─────────────────────────────────────────────────────────┘
  */
 
-import { NEVER, type Ms } from '../../base/time.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import { isUnderTest } from '../quality/witness.js';
 import type { HealthContext } from '../state.js';
 import { RESOLVED_WITHIN } from './contact.js';

@@ -9,11 +9,11 @@
  *   unowned    an address that no host has, if there is none to borrow or the target's MAC address is unknown
  */
 
-import { NEVER, type Ms } from '../../base/time.js';
+import { ipFamily, isLinkLocal, samePrefix, UNSPECIFIED_V4 } from '../../../base/ip.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { Address } from '../../input.js';
 import { arpRequest } from '../../wire/arp.js';
-import { ipFamily, isLinkLocal, samePrefix, UNSPECIFIED_V4 } from '../../wire/ip.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { bridgesSeveralConfiguredNets } from '../poller/bridged.js';
 import type { HealthContext } from '../state.js';

@@ -6,12 +6,12 @@
  * every MAC address yields a link-local address. `probes.ts` decides when IPv4 may send one.
  */
 
-import type { Cluster } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../base/computed-once.js';
+import type { Cluster } from '../../../base/cluster.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
+import { formatIp, ipBytes, linkLocalAddressOfMac, samePrefix, isLinkLocal, ipFamily } from '../../../base/ip.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { Address, NicObservation } from '../../input.js';
 import { arpProbe } from '../../wire/arp.js';
-import { formatIp, ipBytes, linkLocalAddressOfMac, samePrefix, isLinkLocal, ipFamily } from '../../wire/ip.js';
 import { neighborProbeFrame, neighborSolicitationFrame } from '../../wire/ndp.js';
 
 const IFA_F_TENTATIVE = 0x40;

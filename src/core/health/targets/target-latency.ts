@@ -1,6 +1,6 @@
 /** Averages the round-trip times of the requests to a ping target. */
 
-import { NEVER, type Ms } from '../../base/time.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { NicState } from '../interfaces/nic-state.js';
 import { limitsOf } from '../quality/matrix.js';
 import type { HealthContextWithoutActions } from '../state.js';

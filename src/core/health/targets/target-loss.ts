@@ -11,8 +11,8 @@
  * On a layer 2 network, ARP requests or neighbor solicitations must be lost too, because a busy router may skip any ping.
  */
 
-import { nextBackOffMs } from '../../base/back-off.js';
-import { NEVER, type Ms } from '../../base/time.js';
+import { nextBackOffMs } from '../../../base/back-off.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { Tally } from '../../wire/link-probe.js';
 import type { NicState } from '../interfaces/nic-state.js';
 import { bridgedNetConfig } from '../poller/bridged.js';

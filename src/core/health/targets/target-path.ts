@@ -1,6 +1,6 @@
 /** Pairs a NIC with one of its ping targets. */
 
-import { NEVER, type Ms } from '../../base/time.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { NicObservation } from '../../input.js';
 import type { NicState } from '../interfaces/nic-state.js';
 import type { PingTargetTracker } from './target-state.js';

@@ -1,6 +1,6 @@
 /** Turns the measurements of the ping targets into rows of the table of paths. Each row describes a round trip. */
 
-import { NEVER, type Ms } from '../../base/time.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { Tally } from '../../wire/link-probe.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { paceOf } from '../quality/pace.js';

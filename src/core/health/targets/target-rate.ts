@@ -4,7 +4,7 @@
  * depend on `poll`.
  */
 
-import { NEVER, type Ms } from '../../base/time.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { NicState } from '../interfaces/nic-state.js';
 import type { RequestPace } from './target-state.js';
 

@@ -3,8 +3,8 @@
  * all. `target.ts` evaluates the replies. On a routed network, a target may be behind a router, and is only pinged.
  */
 
-import { NEVER } from '../../base/time.js';
-import { ipFamily } from '../../wire/ip.js';
+import { ipFamily } from '../../../base/ip.js';
+import { NEVER } from '../../../base/time.js';
 import type { NetState, NicState } from '../interfaces/nic-state.js';
 import { bridgedNetConfig, targetsOnBridgedNet } from '../poller/bridged.js';
 import { fullPollIntervalMs, pollGraceMs } from '../poller/window.js';

@@ -1,6 +1,6 @@
 /** Defines what a NIC knows about one ping target. Each part is written only by the file that it names. */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { Tally, WitnessKind } from '../../wire/link-probe.js';
 import type { LossEstimate } from '../poller/loss-estimate.js';
 

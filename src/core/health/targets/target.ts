@@ -1,6 +1,6 @@
 /** Evaluates the replies of the ping targets, which are addresses that should always answer. `target-requests.ts` asks them. */
 
-import { NEVER, type Ms } from '../../base/time.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { decodeArp, isArpReplyFrame, isGratuitousArp } from '../../wire/arp.js';
 import { decodeEthernet, readEtherType, ETHERTYPE_ARP } from '../../wire/ethernet.js';

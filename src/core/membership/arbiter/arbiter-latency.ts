@@ -6,11 +6,11 @@
  *   0                                        400                                            700          948
  */
 
-import type { Ms } from '../../base/time.js';
+import { leaseMs } from '../../../base/lease-duration.js';
+import type { Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { bringElectionForwardTo } from '../elections/campaign.js';
 import { minElectionTimeoutMs } from '../elections/timeouts.js';
-import { leaseMs } from '../leases/lease-duration.js';
 import { ARBITER_VOTER_NAME } from '../replication/cluster-state.js';
 import { selfVoterKey, voterKey, type ArbiterState, type MembershipContextWithoutActions } from '../state.js';
 import { isQuorum } from '../voters/quorum.js';

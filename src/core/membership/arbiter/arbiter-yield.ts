@@ -9,9 +9,9 @@
  * change. A sole survivor whose network fails briefly therefore loses nothing.
  */
 
-import type { Cluster, Package } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../base/computed-once.js';
-import type { Ms } from '../../base/time.js';
+import type { Cluster, Package } from '../../../base/cluster.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
+import type { Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { ClientReachability } from '../../health/health.js';
 import type { HealthPort } from '../../health/membership-port.js';

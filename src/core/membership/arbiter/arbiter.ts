@@ -4,7 +4,7 @@
  * again.
  */
 
-import { FAR_FUTURE, NEVER, type Ms } from '../../base/time.js';
+import { FAR_FUTURE, NEVER, type Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { Input } from '../../input.js';
 import { resetElectionTimer, postponeElectionUntil, bringElectionForwardTo } from '../elections/campaign.js';

@@ -11,7 +11,7 @@
  * has an old term or lacks a majority.
  */
 
-import { NEVER } from '../../base/time.js';
+import { NEVER } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import {
   compareVersions,

@@ -1,6 +1,6 @@
 /** Determines which nodes are active, because they run packages. */
 
-import { memoizeByObject } from '../../base/computed-once.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
 import type { ClusterState } from '../replication/cluster-state.js';
 import type { MembershipContextWithoutActions } from '../state.js';
 

@@ -1,6 +1,6 @@
 /** Owns what this node must still allow for since its host booted. `boot.ts` keeps a copy for the next daemon. */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 
 export interface BootState {
   /** Set from a boot of the host until this node has a lease, or an operator forces it (rule E11). */

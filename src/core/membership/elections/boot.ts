@@ -6,8 +6,8 @@
  * daemon continue the wait of its predecessor, and remain a newcomer (rule O9).
  */
 
-import type { Ms } from '../../base/time.js';
-import { hasVotingArbiter } from '../../configured/arbiter-location.js';
+import { hasVotingArbiter } from '../../../base/configured/arbiter-location.js';
+import type { Ms } from '../../../base/time.js';
 import type { Input } from '../../input.js';
 import { renewAndGetLeaseEnd } from '../leases/lease.js';
 import { ARBITER_VOTER_NAME, type ClusterState } from '../replication/cluster-state.js';

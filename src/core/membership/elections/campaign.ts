@@ -1,6 +1,6 @@
 /** Owns the election timer, and what this node remembers of its attempts to become the coordinator. */
 
-import { FAR_FUTURE, NEVER, type Ms } from '../../base/time.js';
+import { FAR_FUTURE, NEVER, type Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { minElectionTimeoutMs, randomBetween } from './timeouts.js';
 

@@ -3,7 +3,7 @@
  * start, a departure and a change of role, so none can replace another.
  */
 
-import { NEVER, type Ms } from '../../base/time.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 
 export interface CoordinatorContact {
   /** The coordinator that this node follows, which may be this node itself. */

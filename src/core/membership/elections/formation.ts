@@ -1,8 +1,8 @@
 /** Forms a new cluster, and lets an operator force a cluster to run without its majority (rule P3). */
 
-import { NEVER } from '../../base/time.js';
-import { hasVotingArbiter } from '../../configured/arbiter-location.js';
-import { firstTermOfNewRange, TERMS_PER_RANGE, TERMS_PER_SECOND } from '../../configured/term-ranges.js';
+import { hasVotingArbiter } from '../../../base/configured/arbiter-location.js';
+import { firstTermOfNewRange, TERMS_PER_RANGE, TERMS_PER_SECOND } from '../../../base/configured/term-ranges.js';
+import { NEVER } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { Cause } from '../../reporting/cause.js';
 import { arbiterVoterKey, initializeArbiter, canArbiterVote } from '../arbiter/arbiter.js';

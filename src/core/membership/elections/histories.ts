@@ -3,9 +3,9 @@
  * share one (rule E13).
  */
 
-import { isDeepEqual } from '../../base/equality.js';
-import type { Ms } from '../../base/time.js';
-import { firstTermOfNewRange } from '../../configured/term-ranges.js';
+import { firstTermOfNewRange } from '../../../base/configured/term-ranges.js';
+import { isDeepEqual } from '../../../base/equality.js';
+import type { Ms } from '../../../base/time.js';
 import { compareVersions, isAfterForce, type ClusterState } from '../replication/cluster-state.js';
 import type { CoordinatorState, MembershipContext, MembershipContextWithoutActions } from '../state.js';
 import { scheduleElectionAt } from './campaign.js';

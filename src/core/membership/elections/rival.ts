@@ -1,6 +1,6 @@
 /** Records that this node has met another coordinator, and raises the alarm about it. */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';
 import type { MembershipContext } from '../state.js';
 import { metRival, rivalryEnded } from './campaign.js';

@@ -1,6 +1,6 @@
 /** Owns this node's part in a transfer of the coordinator's role (rules H1 to H3). No offer outlasts its term. */
 
-import { NEVER, type Ms } from '../../base/time.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { RoleTransferMessage } from '../../wire/membership-message.js';
 
 export interface RoleTransferState {

@@ -1,6 +1,6 @@
 /** Derives the waits of an election from the configuration. */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 
 /** Returns the minimum time for which a follower waits for its coordinator before it campaigns (rule E3). */

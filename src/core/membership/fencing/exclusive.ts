@@ -3,15 +3,16 @@
  * shutdown nor an expired lease proves that a node has stopped using a disk.
  */
 
-import type { Cluster, Package } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../base/computed-once.js';
-import { FAR_FUTURE, type Ms } from '../../base/time.js';
+import type { Cluster, Package } from '../../../base/cluster.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
+import { fenceAgentName } from '../../../base/configured/fence-agents.js';
+import { safeWaitForLeaseExpiryMs } from '../../../base/lease-duration.js';
+import { FAR_FUTURE, type Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { FenceWait } from '../../reporting/reason.js';
-import { safeWaitForLeaseExpiryMs } from '../leases/lease-duration.js';
 import type { Placement } from '../replication/cluster-state.js';
 import type { MembershipPeer, MembershipState } from '../state.js';
-import { fenceAgentName, fenceAgentsForNode, storageFencingMethod } from './fence-agent.js';
+import { fenceAgentsForNode, storageFencingMethod } from './fence-agent.js';
 
 /**
  * The number of watchdog timeouts that can pass before the watchdog reboots the node. A stalled daemon may feed the

@@ -3,10 +3,11 @@
  * stdin, never on the command line.
  */
 
-import type { Cluster, FenceAgent } from '../../../config/cluster.js';
+import type { Cluster, FenceAgent } from '../../../base/cluster.js';
+import { fenceAgentName, fenceAgentSecrets } from '../../../base/configured/fence-agents.js';
+import { secretsInCommand } from '../../../base/configured/secret.js';
+import type { Ms } from '../../../base/time.js';
 import type { RunAgentOptions } from '../../action.js';
-import type { Ms } from '../../base/time.js';
-import { secretValues, secretsInArgument, secretsInCommand } from '../../configured/secret.js';
 import type { FenceAgentMetadata } from '../../input.js';
 
 export type FenceAction = FenceAgent['action'] | 'on' | 'monitor';
@@ -19,11 +20,6 @@ const OUTPUT_MAX = 2048;
 /** Returns the agents that can fence that node, in configuration order. */
 export function fenceAgentsForNode({ fenceAgents }: Cluster, node: string): FenceAgent[] {
   return fenceAgents.filter(({ nodes }) => nodes.includes(node));
-}
-
-/** Returns the agent's name, such as `fence_ipmilan`, or the path of a custom command. */
-export function fenceAgentName({ run }: FenceAgent): string {
-  return 'agent' in run ? run.agent : run.command[0]!;
 }
 
 export function fenceAgentPath({ run }: FenceAgent): string {
@@ -93,11 +89,6 @@ export function fenceAgentTimeoutMs(
   traits: FenceAgentMetadata | null | undefined,
 ): Ms {
   return mayTakeLonger && traits ? Math.max(timeoutMs, traits.needsMs[action]) : timeoutMs;
-}
-
-/** Returns the secrets that are passed to the agent and must be redacted everywhere else. */
-export function fenceAgentSecrets({ run }: FenceAgent): string[] {
-  return 'agent' in run ? secretValues(run.parameters) : run.command.slice(1).flatMap(secretsInArgument);
 }
 
 export function fenceAgentParameters({ run }: FenceAgent, node: string): Record<string, string> {

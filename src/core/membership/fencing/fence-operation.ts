@@ -3,17 +3,17 @@
  * C6c).
  */
 
-import type { FenceAgent } from '../../../config/cluster.js';
+import { backOffDelayMs } from '../../../base/back-off.js';
+import type { FenceAgent } from '../../../base/cluster.js';
+import { fenceAgentName } from '../../../base/configured/fence-agents.js';
+import type { Ms } from '../../../base/time.js';
 import type { Action } from '../../action.js';
-import { backOffDelayMs } from '../../base/back-off.js';
-import type { Ms } from '../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { AgentOutcome } from '../../input.js';
 import { logEvent, lastOutputLineAsErrorSuffix, recordDecision } from '../../reporting/journal.js';
 import type { CoordinatorState, MembershipState } from '../state.js';
 import { holdsExclusiveStorage, storageFenceAgentNames } from './exclusive.js';
 import {
-  fenceAgentName,
   canUnfenceRemotely,
   fenceAgentEffectOnAddresses,
   buildFenceAgentRun,

@@ -1,6 +1,6 @@
 /** The coordinator's record of fencing or unfencing one node with fence agents. */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { FenceAgentMetadata } from '../../input.js';
 import type { StateVersion } from '../replication/cluster-state.js';
 

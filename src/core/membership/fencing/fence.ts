@@ -6,14 +6,15 @@
  *               └─back-off──┘
  */
 
-import type { Package } from '../../../config/cluster.js';
-import { findPackage } from '../../base/lookup.js';
-import type { Ms } from '../../base/time.js';
+import type { Package } from '../../../base/cluster.js';
+import { fenceAgentName } from '../../../base/configured/fence-agents.js';
+import { findPackage } from '../../../base/lookup.js';
+import type { Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { MembershipStatus } from '../../status.js';
 import type { ClusterState, FenceRecord } from '../replication/cluster-state.js';
 import type { MembershipState, MembershipContextWithoutActions } from '../state.js';
-import { fenceAgentName, fenceAgentsForNode } from './fence-agent.js';
+import { fenceAgentsForNode } from './fence-agent.js';
 import type { FenceOperation } from './fence-state.js';
 
 /**

@@ -10,21 +10,21 @@
  * and the reconfig stage).
  */
 
-import type { Timing } from '../../../config/cluster.js';
-import type { Ms } from '../../base/time.js';
+import type { Timing } from '../../../base/cluster.js';
 import {
   compareRevisions,
   revisionNumber,
   runsRevision,
   type Revision,
   type ConfigTextId,
-} from '../../configured/revision.js';
+} from '../../../base/configured/revision.js';
+import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../base/lease-duration.js';
+import type { Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { watchdogTimeoutForPlacement } from '../fencing/exclusive.js';
 import { compareVersions, type ClusterState, type StateVersion } from '../replication/cluster-state.js';
 import { withRevisionResumed, withRevisionSuspended } from '../replication/suspended-revision.js';
 import type { MembershipState } from '../state.js';
-import { leaseMs, safeWaitForLeaseExpiryMs } from './lease-duration.js';
 
 /** Returns T(L) for these timing settings: the time after which the longest lease has certainly expired. */
 function leaseExpiryBoundMs(timing: Timing): Ms {

@@ -3,9 +3,9 @@
  * operators. No decision depends on them, because every move tests its paths again (`takeover/relay/path-test.ts`).
  */
 
-import type { Package } from '../../../config/cluster.js';
-import type { Ms } from '../../base/time.js';
-import { ipFamily, isLinkLocal } from '../../wire/ip.js';
+import type { Package } from '../../../base/cluster.js';
+import { ipFamily, isLinkLocal } from '../../../base/ip.js';
+import type { Ms } from '../../../base/time.js';
 import type { PathTestResult, RelayPath } from '../../wire/path-test.js';
 
 interface RelayPathFailure {

@@ -3,9 +3,9 @@
  * optional list is absent instead of empty.
  */
 
-import type { DecisionInputs } from '../../base/equality.js';
-import type { Ms } from '../../base/time.js';
-import type { Revision } from '../../configured/revision.js';
+import type { Revision } from '../../../base/configured/revision.js';
+import type { DecisionInputs } from '../../../base/equality.js';
+import type { Ms } from '../../../base/time.js';
 import type { MissingRoute, ReadinessTest, ReportedRefusal } from '../../wire/health-flags.js';
 
 /** The number of lease losses that marks a node as slow. One may be due to an election, and two to a brief disturbance. */

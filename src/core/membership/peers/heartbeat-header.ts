@@ -1,8 +1,8 @@
 /** Publishes this node's heartbeat header, and stores the headers that the peers send. */
 
-import { memoizeByObject } from '../../base/computed-once.js';
-import { isDeepEqual, type DecisionInputs } from '../../base/equality.js';
-import { NEVER } from '../../base/time.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
+import { isDeepEqual, type DecisionInputs } from '../../../base/equality.js';
+import { NEVER } from '../../../base/time.js';
 import type { AcceptedHeartbeat } from '../../environment.js';
 import type { HealthPort } from '../../health/membership-port.js';
 import { decodeCapabilities, encodeCapabilities } from '../../wire/capabilities.js';

@@ -4,7 +4,7 @@
  * informs the status. Packages leave such a network only if it is also stuck (`health/interfaces/stuck-nets.ts`).
  */
 
-import { isDeepEqual } from '../../base/equality.js';
+import { isDeepEqual } from '../../../base/equality.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { HealthPort } from '../../health/membership-port.js';
 import type { MembershipContextWithoutActions, MembershipState } from '../state.js';

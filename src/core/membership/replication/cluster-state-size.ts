@@ -1,6 +1,6 @@
 /** Estimates the maximum size of a cluster state, which a fixed-size storage area must have room for. */
 
-import type { Cluster } from '../../../config/cluster.js';
+import type { Cluster } from '../../../base/cluster.js';
 import { ARBITER_VOTER_NAME, type ClusterState, type OperatorOverrides, type StateVersion } from './cluster-state.js';
 
 /**

@@ -3,9 +3,9 @@
  * writes it, and it is always replicated as a whole.
  */
 
-import { isRecord, isText, isTexts } from '../../base/guards.js';
-import type { RevisionOrigin, Revision } from '../../configured/revision.js';
-import { TERMS_PER_RANGE } from '../../configured/term-ranges.js';
+import type { RevisionOrigin, Revision } from '../../../base/configured/revision.js';
+import { TERMS_PER_RANGE } from '../../../base/configured/term-ranges.js';
+import { isRecord, isText, isTexts } from '../../../base/guards.js';
 
 /**
  * The version of a cluster state. Versions are ordered by term, then by revision. (−1, 0) is the blank version of a

@@ -1,6 +1,6 @@
 /** Lets the coordinator write the next version of the cluster state, and commits it once a quorum has stored it. */
 
-import { assert } from '../../base/assert.js';
+import { assert } from '../../../base/assert.js';
 import type { Cause } from '../../reporting/cause.js';
 import { moveOf } from '../moves/move.js';
 import { clusterStateVersionInRecord, type CoordinatorState, type VoterKey, type MembershipContext } from '../state.js';

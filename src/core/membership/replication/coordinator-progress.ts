@@ -3,7 +3,7 @@
  * only read them. They are fields of `CoordinatorState`, beside those that other mechanisms keep for the time in office.
  */
 
-import { FAR_FUTURE, NEVER, type Ms } from '../../base/time.js';
+import { FAR_FUTURE, NEVER, type Ms } from '../../../base/time.js';
 import type { Cause } from '../../reporting/cause.js';
 import type { AnsweredMessageId } from '../../wire/membership-message.js';
 import { BLANK_VERSION, newerVersion, type ClusterState, type StateVersion } from './cluster-state.js';

@@ -4,8 +4,8 @@
  * only what rules D1 and D2 allow.
  */
 
-import { assert } from '../../base/assert.js';
-import { FAR_FUTURE, type Ms } from '../../base/time.js';
+import { assert } from '../../../base/assert.js';
+import { FAR_FUTURE, type Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { Input } from '../../input.js';
 import { clearAlarm, raiseAlarm } from '../../reporting/journal.js';

@@ -1,7 +1,7 @@
 /** Owns what a follower has received from its coordinator, and what it owes in reply. */
 
-import type { Ms } from '../../base/time.js';
-import { retainEntries } from '../../configured/removed-names.js';
+import { retainEntries } from '../../../base/configured/removed-names.js';
+import type { Ms } from '../../../base/time.js';
 import type { AnsweredMessageId, StateChunkMessage } from '../../wire/membership-message.js';
 import { compareVersions, type StateVersion } from './cluster-state.js';
 

@@ -1,6 +1,6 @@
 /** The outbox for all membership messages. No message leaves before the state that it depends on is on disk (rule P1). */
 
-import { memoizeByObject } from '../../base/computed-once.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
 import type { HealthPort } from '../../health/membership-port.js';
 import {
   serializeClusterState,

@@ -1,6 +1,6 @@
 /** Owns the queue of membership messages, and their sequence numbers, which a daemon never uses twice. */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { MembershipMessage } from '../../wire/membership-message.js';
 
 /**

@@ -4,9 +4,9 @@
  * same reason share one entry, because a lost node may have run hundreds.
  */
 
-import type { Cluster } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../base/computed-once.js';
-import { isListed } from '../../base/lookup.js';
+import type { Cluster } from '../../../base/cluster.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
+import { isListed } from '../../../base/lookup.js';
 import { clusterStateBytesMax } from './cluster-state-size.js';
 import type { ClusterState, Placement, PlacementReason } from './cluster-state.js';
 

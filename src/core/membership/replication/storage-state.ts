@@ -1,6 +1,6 @@
 /** Owns the progress of the writes of the durable record. Their IDs increase, and a result also ends all earlier writes. */
 
-import { FAR_FUTURE, type Ms } from '../../base/time.js';
+import { FAR_FUTURE, type Ms } from '../../../base/time.js';
 import type { ClusterState, Voter } from './cluster-state.js';
 
 const RETRY_MS: Ms = 1000;

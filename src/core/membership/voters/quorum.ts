@@ -6,8 +6,8 @@
  *   previous   c d @arbiter   and two of these three, so {b c d} is a quorum and {a b c} is not
  */
 
-import { memoizeByObject } from '../../base/computed-once.js';
-import { NEVER, type Ms } from '../../base/time.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { ClusterState, Voter } from '../replication/cluster-state.js';
 import { voterKey, type VoterKey } from '../state.js';
 

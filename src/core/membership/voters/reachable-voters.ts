@@ -1,6 +1,6 @@
 /** Determines which voters this node can reach now, and whether they are a majority. */
 
-import { NEVER } from '../../base/time.js';
+import { NEVER } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { canArbiterVote } from '../arbiter/arbiter.js';
 import { ARBITER_VOTER_NAME, type ClusterState } from '../replication/cluster-state.js';

@@ -1,6 +1,6 @@
 /** Owns what a node with `quorum: none` has concluded about its peer's absence and its own isolation. */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { ISOLATION } from '../../wire/health-flags.js';
 
 /** After a repair, a ping target can answer a second before the peer's heartbeats arrive. Such replies must not count. */

@@ -1,6 +1,6 @@
 /** Finds the bans of a package from a node. A ban is a preference: it yields to an operator, and never keeps a package down. */
 
-import { endOf, isHeld, type Avoidance, type BanCause } from '../../base/avoidance.js';
+import { endOf, isHeld, type Avoidance, type BanCause } from '../../../base/avoidance.js';
 import type { ClusterSnapshot } from '../state.js';
 
 type Ban = Avoidance & { cause: BanCause };

@@ -1,6 +1,6 @@
 /** Interprets a package's health check results on the nodes that may run it. */
 
-import type { Package } from '../../../config/cluster.js';
+import type { Package } from '../../../base/cluster.js';
 import { passesRequiredChecks, type PackageCheckResult } from '../../health/health.js';
 import type { Reason } from '../../reporting/reason.js';
 import type { Wording } from '../../reporting/wording.js';

@@ -1,7 +1,7 @@
 /** Determines which nodes can receive a package and, for the others, why not. */
 
-import type { Package } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../base/computed-once.js';
+import type { Package } from '../../../base/cluster.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
 import type { LossyNet } from '../../health/health.js';
 import type {
   MoveSource,

@@ -3,7 +3,7 @@
  * remaining time down, so that no clocks need to be compared.
  */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import {
   formatStateVersion,
   type OperatorLock,

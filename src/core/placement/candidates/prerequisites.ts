@@ -3,9 +3,9 @@
  * agents, users and mount points it has.
  */
 
-import type { Package } from '../../../config/cluster.js';
-import { findPackage } from '../../base/lookup.js';
-import { NEVER, type Ms } from '../../base/time.js';
+import type { Package } from '../../../base/cluster.js';
+import { findPackage } from '../../../base/lookup.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import { sendToPeer } from '../../health/health.js';
 import type { PackagePrerequisites, Input } from '../../input.js';
 import type { Reason } from '../../reporting/reason.js';

@@ -1,7 +1,7 @@
 /** Ranks a package's nodes by effective priority, which is `nodePriorities` plus the weights of the health checks. */
 
-import type { HealthCheck, Package } from '../../../config/cluster.js';
-import { destinationOfCheck, traitsOfCheck } from '../../configured/check-kinds.js';
+import type { HealthCheck, Package } from '../../../base/cluster.js';
+import { destinationOfCheck, traitsOfCheck } from '../../../base/configured/check-kinds.js';
 import { effectivePriority, weightedChecks } from '../../health/health.js';
 import type { Outranked } from '../../reporting/reason.js';
 import type { Wording } from '../../reporting/wording.js';

@@ -1,7 +1,7 @@
 /** Determines the networks that must work on a node for a package to run there. */
 
-import type { Cluster, Package } from '../../../config/cluster.js';
-import { clientNetsByPackage } from '../../configured/client-nets.js';
+import type { Cluster, Package } from '../../../base/cluster.js';
+import { clientNetsByPackage } from '../../../base/configured/client-nets.js';
 import type { ClusterState } from '../../membership/replication/cluster-state.js';
 import type { ClusterSnapshot } from '../state.js';
 import { isNodeOutOfService, whyNodeIsUnavailable } from './eligibility.js';

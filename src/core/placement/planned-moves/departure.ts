@@ -3,8 +3,8 @@
  * makes sense.
  */
 
-import { findPackage } from '../../base/lookup.js';
-import type { Ms } from '../../base/time.js';
+import { findPackage } from '../../../base/lookup.js';
+import type { Ms } from '../../../base/time.js';
 import * as membership from '../../membership/membership.js';
 import { logEvent } from '../../reporting/journal.js';
 import { chooseBestNode } from '../candidates/choice.js';

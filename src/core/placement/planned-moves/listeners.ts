@@ -6,7 +6,7 @@
  * Any of these messages may be lost, so each is repeated while it applies and expires when it stops arriving.
  */
 
-import { NEVER, type Ms } from '../../base/time.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import { sendToPeer } from '../../health/health.js';
 import type { Input } from '../../input.js';
 import { decodeMoveWarning, encodeMoveWarning, type MoveWarningMessage } from '../../wire/move-warning.js';

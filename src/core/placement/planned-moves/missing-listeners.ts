@@ -1,10 +1,10 @@
 /** Warns an operator of ports that serve clients, and on which the destination of a planned move has no listener. */
 
-import type { Package } from '../../../config/cluster.js';
-import { findPackage } from '../../base/lookup.js';
+import type { Package } from '../../../base/cluster.js';
+import { isProgram } from '../../../base/configured/package-programs.js';
+import { findPackage } from '../../../base/lookup.js';
 import { dependencyGroup } from '../candidates/group.js';
 import { decidePlacements, type PlacementDecision } from '../decision.js';
-import { isProgram } from '../programs.js';
 import type { ClusterSnapshot, OperatorRequestTask, RequestPlan } from '../state.js';
 import { MOVING_REQUESTS } from './move-verification.js';
 

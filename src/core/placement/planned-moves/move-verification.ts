@@ -1,8 +1,8 @@
 /** Holds the answer to an operator's move until clients are served on the new node, or the package has moved back. */
 
-import type { Package } from '../../../config/cluster.js';
-import { findPackage } from '../../base/lookup.js';
-import type { Ms } from '../../base/time.js';
+import type { Package } from '../../../base/cluster.js';
+import { findPackage } from '../../../base/lookup.js';
+import type { Ms } from '../../../base/time.js';
 import { placementReasons } from '../../membership/membership.js';
 import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';
 import { causeTraits } from '../../reporting/placement-causes.js';

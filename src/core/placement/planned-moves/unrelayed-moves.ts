@@ -1,6 +1,6 @@
 /** Tells the operator which moves of a request were not relayed, and why. */
 
-import { findPackage } from '../../base/lookup.js';
+import { findPackage } from '../../../base/lookup.js';
 import { lastRelayPathFailure } from '../../membership/moves/relay-paths.js';
 import { whyMoveIsNotRelayed } from '../../membership/moves/relayed-move.js';
 import type { ClusterSnapshot, OperatorRequestTask, PlacementStageContext } from '../state.js';

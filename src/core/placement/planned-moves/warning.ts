@@ -6,8 +6,8 @@
  *   verdict: it leaves ──warning──▶ listeners ──ready──▶ the move ──it runs on the target──▶ over
  */
 
-import type { Package } from '../../../config/cluster.js';
-import type { Ms } from '../../base/time.js';
+import type { Package } from '../../../base/cluster.js';
+import type { Ms } from '../../../base/time.js';
 import { formatStateVersion } from '../../membership/replication/cluster-state.js';
 import { causeTraits, type PlacementCause } from '../../reporting/placement-causes.js';
 import { PLANNED_MOVE_KINDS, type MoveOrder } from '../../request.js';

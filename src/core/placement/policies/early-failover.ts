@@ -4,8 +4,8 @@
  * node can start without a disk write when the wait is over.
  */
 
-import { memoizeByObject } from '../../base/computed-once.js';
-import { findPackage } from '../../base/lookup.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
+import { findPackage } from '../../../base/lookup.js';
 import { packageNamesPlacedOn } from '../candidates/eligibility.js';
 import { directDependents } from '../candidates/group.js';
 import type { ClusterSnapshot } from '../state.js';

@@ -3,7 +3,7 @@
  * belongs to the host's network configuration.
  */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { NamedMissingRoute } from '../../membership/peers/node-view.js';
 import type { Reason } from '../../reporting/reason.js';
 import { dependencyGroup, shouldRunAutomatically, whyRunningGroupCannotMoveToNode } from '../candidates/group.js';

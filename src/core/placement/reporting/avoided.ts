@@ -1,7 +1,7 @@
 /** Lists what placement avoids at present, for the status and for `package reset-failed`. */
 
-import type { Package } from '../../../config/cluster.js';
-import { endOf, type Avoidance } from '../../base/avoidance.js';
+import { endOf, type Avoidance } from '../../../base/avoidance.js';
+import type { Package } from '../../../base/cluster.js';
 import { bansOf } from '../candidates/bans.js';
 import { failoverWait, optionalMoveWait } from '../policies/damping.js';
 import { hasStoppedMoving } from '../policies/unreachable.js';

@@ -4,7 +4,7 @@
  * they must find room together.
  */
 
-import type { Package } from '../../../config/cluster.js';
+import type { Package } from '../../../base/cluster.js';
 import type { Reason } from '../../reporting/reason.js';
 import { progressivelyRelaxedSnapshots } from '../candidates/choice.js';
 import { findBlocker, type PlacementContext, type Placements } from '../candidates/eligibility.js';

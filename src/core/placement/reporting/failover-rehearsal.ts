@@ -3,7 +3,7 @@
  * order in which they arrive and on who makes way, which no test of one package and one node can tell.
  */
 
-import { memoizeByObject } from '../../base/computed-once.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
 import { BLANK_VERSION, type ClusterState } from '../../membership/replication/cluster-state.js';
 import { exclusionMap } from '../candidates/eligibility.js';
 import { decidePlacements } from '../decision.js';

@@ -1,6 +1,6 @@
 /** Collects the facts about a package from which `assessAvailability` decides whether it is up. */
 
-import type { Package } from '../../../config/cluster.js';
+import type { Package } from '../../../base/cluster.js';
 import type { LocalPackageState } from '../../environment.js';
 import { knownCoordinator, placementReasons } from '../../membership/membership.js';
 import { isRelayed, moveOf, drainingNodeOf } from '../../membership/moves/move.js';

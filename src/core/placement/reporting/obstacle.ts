@@ -1,7 +1,7 @@
 /** Reports what keeps a package from serving its clients. It is computed only for the status, and decides nothing. */
 
-import type { Cluster, Package } from '../../../config/cluster.js';
-import { findPackage } from '../../base/lookup.js';
+import type { Cluster, Package } from '../../../base/cluster.js';
+import { findPackage } from '../../../base/lookup.js';
 import { checkedUnit } from '../../health/checks/checked-unit.js';
 import { commandLine } from '../../request.js';
 import type { PackageObstacle, PackageStatus } from '../../status.js';

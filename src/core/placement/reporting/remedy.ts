@@ -3,7 +3,7 @@
  * it, so the advice cannot disagree with the rules of placement.
  */
 
-import type { Package } from '../../../config/cluster.js';
+import type { Package } from '../../../base/cluster.js';
 import { isPlacementFrozen } from '../../membership/leases/maintenance.js';
 import type { ClusterRequest } from '../../request.js';
 import { findCheckFailure } from '../candidates/check-results.js';

@@ -1,7 +1,7 @@
 /** Builds the phrases about packages that several alarms and responses share. */
 
-import type { Cluster, Package } from '../../../config/cluster.js';
-import { programsInStartOrder } from '../programs.js';
+import type { Cluster, Package } from '../../../base/cluster.js';
+import { programsInStartOrder } from '../../../base/configured/package-programs.js';
 
 /** Above this number, a label counts virtual IPs or programs instead of naming each one. */
 const NAMED_MAX = 3;

@@ -1,6 +1,6 @@
 /** Explains a request that names a node in the place of a package, or the reverse. */
 
-import type { Cluster } from '../../../config/cluster.js';
+import type { Cluster } from '../../../base/cluster.js';
 import type { OperatorRequestTask } from '../state.js';
 
 type Request = OperatorRequestTask['request'];

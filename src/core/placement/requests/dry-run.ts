@@ -3,13 +3,13 @@
  * the request expands that into steps.
  */
 
-import type { Cluster, Package } from '../../../config/cluster.js';
+import type { Cluster, Package } from '../../../base/cluster.js';
+import { isProgram } from '../../../base/configured/package-programs.js';
 import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';
 import type { OperatorAnswer, OperatorRequest } from '../../request.js';
 import { shouldRunWarmStandbyOnNode } from '../candidates/eligibility.js';
 import { inDependencyOrder } from '../candidates/group.js';
 import { decidePlacements } from '../decision.js';
-import { isProgram } from '../programs.js';
 import { describeLostService } from '../reporting/wording.js';
 import type { ClusterSnapshot, RequestPlan } from '../state.js';
 

@@ -1,6 +1,6 @@
 /** Keeps `baton node halt` from giving up a working package while its standby nodes are not ready. */
 
-import type { Package } from '../../../config/cluster.js';
+import type { Package } from '../../../base/cluster.js';
 import type { Reason } from '../../reporting/reason.js';
 import { describeReasons } from '../../reporting/wording.js';
 import { isNodeOutOfService, servingNode, findBlocker } from '../candidates/eligibility.js';

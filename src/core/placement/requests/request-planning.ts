@@ -1,7 +1,7 @@
 /** Translates an operator's request into orders that persist in the cluster state, and moves that are carried out once. */
 
-import type { Package } from '../../../config/cluster.js';
-import { findPackage } from '../../base/lookup.js';
+import type { Package } from '../../../base/cluster.js';
+import { findPackage } from '../../../base/lookup.js';
 import { drainingNodeOf } from '../../membership/moves/move.js';
 import { compareVersions, type OperatorOverrides } from '../../membership/replication/cluster-state.js';
 import { describeReasons } from '../../reporting/wording.js';

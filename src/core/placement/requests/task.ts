@@ -3,9 +3,9 @@
  * answered when it is complete.
  */
 
-import type { Cluster } from '../../../config/cluster.js';
-import { findPackage } from '../../base/lookup.js';
-import { FAR_FUTURE, type Ms } from '../../base/time.js';
+import type { Cluster } from '../../../base/cluster.js';
+import { findPackage } from '../../../base/lookup.js';
+import { FAR_FUTURE, type Ms } from '../../../base/time.js';
 import * as health from '../../health/health.js';
 import * as membership from '../../membership/membership.js';
 import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';

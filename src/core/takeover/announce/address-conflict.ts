@@ -5,8 +5,8 @@
  * 2.4(c)).
  */
 
-import { REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
-import type { Ms } from '../../base/time.js';
+import { REPAIR_BACK_OFF_RESET_MS } from '../../../base/back-off.js';
+import type { Ms } from '../../../base/time.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { evaluateBy } from '../floating/evaluation-schedule.js';

@@ -1,8 +1,8 @@
 /** Counts the ARP frames that leave each NIC, so that repeated announcements can keep it below the limit of ARP inspection. */
 
+import { ARP_INSPECTION_RATE } from '../../../base/configured/arp-inspection.js';
+import type { Ms } from '../../../base/time.js';
 import type { Action } from '../../action.js';
-import type { Ms } from '../../base/time.js';
-import { ARP_INSPECTION_RATE } from '../../configured/arp-inspection.js';
 import { ETHERTYPE_ARP, readEtherType } from '../../wire/ethernet.js';
 import type { AnnouncerState } from './state.js';
 

@@ -6,7 +6,7 @@
  * priority queue finds the first item cheaply, however many are queued.
  */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { AnnouncementBurst, AnnouncementBursts } from './state.js';
 
 /** A priority queue based on a binary heap. The fields that `before` compares must not change while an item is queued. */

@@ -3,10 +3,10 @@
  * advertisement or solicitation (RFC 4861).
  */
 
+import { UNSPECIFIED_V4, UNSPECIFIED_V6 } from '../../../base/ip.js';
 import { configuredNicNames } from '../../health/interfaces/nic-index.js';
 import { decodeArp, isGratuitousArp } from '../../wire/arp.js';
 import { decodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../wire/ethernet.js';
-import { UNSPECIFIED_V4, UNSPECIFIED_V6 } from '../../wire/ip.js';
 import { decodeNdp } from '../../wire/ndp.js';
 import type { TakeoverContext } from '../context.js';
 

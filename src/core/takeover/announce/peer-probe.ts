@@ -3,7 +3,7 @@
  * changing any neighbor cache, and reports to the owner which MACs answered.
  */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { encodeProbeResult, type AddressProbeRequest } from '../../wire/address-probe.js';
 import { arpProbe } from '../../wire/arp.js';
 import { neighborProbeFrame } from '../../wire/ndp.js';

@@ -3,8 +3,8 @@
  * it or stays wrong for long, and at once when a reachability probe fails.
  */
 
-import { NEVER, type Ms } from '../../base/time.js';
-import { isRoutedNet } from '../../configured/routed.js';
+import { isRoutedNet } from '../../../base/configured/routed.js';
+import { NEVER, type Ms } from '../../../base/time.js';
 import type { ReachabilityState } from '../../reachability/state.js';
 import { ISOLATION } from '../../wire/health-flags.js';
 import type { TakeoverContext } from '../context.js';

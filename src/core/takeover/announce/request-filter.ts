@@ -10,11 +10,11 @@
  * The search for other hosts samples frames through a socket of its own.
  */
 
-import type { Cluster, ClusterNode } from '../../../config/cluster.js';
-import { pingTargetsOf } from '../../configured/routed.js';
+import type { Cluster, ClusterNode } from '../../../base/cluster.js';
+import { pingTargetsOf } from '../../../base/configured/routed.js';
+import { ipFamily, UNSPECIFIED_V4 } from '../../../base/ip.js';
 import { decodeArp } from '../../wire/arp.js';
 import { ETHERNET_HEADER_LENGTH, ETHERTYPE_ARP, readEtherType } from '../../wire/ethernet.js';
-import { ipFamily, UNSPECIFIED_V4 } from '../../wire/ip.js';
 import { decodeNdp } from '../../wire/ndp.js';
 import { floatingAddresses, floatingMacs } from '../floating/floating-address.js';
 import { netsByOwnAddress } from '../switch/own-addresses.js';

@@ -1,6 +1,6 @@
 /** Defines the state of address announcements, verification probes and address conflicts, as plain data. */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { Cause } from '../../reporting/cause.js';
 
 /** A burst of announcements for one address. */

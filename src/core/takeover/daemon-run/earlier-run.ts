@@ -3,8 +3,8 @@
  * Anyone may have modified these files, so a file that is not completely valid is treated as missing.
  */
 
-import { isRecord, isText, isTexts } from '../../base/guards.js';
-import type { Ms } from '../../base/time.js';
+import { isRecord, isText, isTexts } from '../../../base/guards.js';
+import type { Ms } from '../../../base/time.js';
 import type { Address, FirewallGap, Neighbour, Route } from '../../input.js';
 import type { OwnedResources } from '../host/owned-resources.js';
 import type { NicConfig } from '../nic-config/nic-config.js';

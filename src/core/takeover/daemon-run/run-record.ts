@@ -4,7 +4,7 @@
  * about to do. `earlier-run.ts` reads them back.
  */
 
-import type { ClusterNode } from '../../../config/cluster.js';
+import type { ClusterNode } from '../../../base/cluster.js';
 import type { RunDirectoryRecord } from '../../action.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddresses } from '../floating/floating-address.js';

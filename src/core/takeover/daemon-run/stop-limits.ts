@@ -1,7 +1,7 @@
 /** Defines how long an orderly stop of the daemon may take. */
 
-import type { Cluster } from '../../../config/cluster.js';
-import type { Ms } from '../../base/time.js';
+import type { Cluster } from '../../../base/cluster.js';
+import type { Ms } from '../../../base/time.js';
 import { totalMoveDelayFromDrainsMs } from '../../placement/planned-moves/relayed-move.js';
 import { maxDelayFromPlannedStopsMs, totalMoveDelayFromProgramsMs } from '../../placement/programs.js';
 

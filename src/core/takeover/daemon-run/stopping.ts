@@ -8,9 +8,9 @@
  *   failing-back ──each network failed back or refused──▶ cleaning ──host-changed──▶ announcing ──second round sent──▶ done
  */
 
-import type { NodeNet } from '../../../config/cluster.js';
+import type { NodeNet } from '../../../base/cluster.js';
+import type { Ms } from '../../../base/time.js';
 import type { KernelNetworkChange } from '../../action.js';
-import type { Ms } from '../../base/time.js';
 import { hasConfiguredNic, configuredNicNames } from '../../health/interfaces/nic-index.js';
 import { shutdownLimitsCountFrom } from '../../placement/programs.js';
 import { logEvent } from '../alarms.js';

@@ -10,10 +10,14 @@
  * `baton cutover` gives the address a lifetime once it has ended keepalived.
  */
 
-import type { DecisionInputs } from '../../base/equality.js';
-import { findPackage } from '../../base/lookup.js';
-import type { Ms } from '../../base/time.js';
-import { ARP_FRAMES_PER_START, countIpv4VirtualIps, fitsArpInspection } from '../../configured/arp-inspection.js';
+import {
+  ARP_FRAMES_PER_START,
+  countIpv4VirtualIps,
+  fitsArpInspection,
+} from '../../../base/configured/arp-inspection.js';
+import type { DecisionInputs } from '../../../base/equality.js';
+import { findPackage } from '../../../base/lookup.js';
+import type { Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { Address } from '../../input.js';
 import type { AlarmKey } from '../../reporting/alarm-key.js';

@@ -3,12 +3,12 @@
  * with their own MAC. The list depends only on the configuration.
  */
 
-import type { Cluster, ClusterNode } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../base/computed-once.js';
+import type { Cluster, ClusterNode } from '../../../base/cluster.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
+import { isLinkLocal, withZone } from '../../../base/ip.js';
+import { macvlanName } from '../../../base/macvlan.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { configuredNicNames } from '../../health/interfaces/nic-index.js';
-import { isLinkLocal, withZone } from '../../wire/ip.js';
-import { macvlanName } from '../../wire/macvlan.js';
 import { primaryAndStandbyNics } from '../host/own-nets.js';
 import {
   floatingAddresses,

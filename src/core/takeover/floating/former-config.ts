@@ -4,9 +4,9 @@
  * first rewritten, because the new rules block only the current configuration's addresses (rule G1).
  */
 
+import { isMacvlanName } from '../../../base/macvlan.js';
 import type { KernelNetworkChange } from '../../action.js';
 import type { Address } from '../../input.js';
-import { isMacvlanName } from '../../wire/macvlan.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { isFormerFloatingAddress } from '../daemon-run/former-address.js';

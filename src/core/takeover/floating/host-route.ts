@@ -9,10 +9,15 @@
  * same lifetime. The kernel never uses the route, because the address is local.
  */
 
+import { backOffDelayMs } from '../../../base/back-off.js';
+import {
+  HOST_ROUTE_PROTOCOL,
+  isHostRouteOfVirtualIp,
+  isRoutedNet,
+  metricOfEpoch,
+} from '../../../base/configured/routed.js';
+import type { Ms } from '../../../base/time.js';
 import type { KernelNetworkChange } from '../../action.js';
-import { backOffDelayMs } from '../../base/back-off.js';
-import type { Ms } from '../../base/time.js';
-import { HOST_ROUTE_PROTOCOL, isHostRouteOfVirtualIp, isRoutedNet, metricOfEpoch } from '../../configured/routed.js';
 import type { Address, Route } from '../../input.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';

@@ -3,8 +3,8 @@
  * IPs. While that stays the same, no new evaluation is needed.
  */
 
-import { isDeepEqual } from '../../base/equality.js';
-import type { Ms } from '../../base/time.js';
+import { isDeepEqual } from '../../../base/equality.js';
+import type { Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { compareVersions, type StateVersion } from '../../membership/replication/cluster-state.js';
 import type { PermissionToServePackages } from '../context.js';

@@ -1,6 +1,6 @@
 /** Decides when the addresses of a running package are announced. */
 
-import { isRoutedNet } from '../../configured/routed.js';
+import { isRoutedNet } from '../../../base/configured/routed.js';
 import type { Cause } from '../../reporting/cause.js';
 import { startAnnouncementBurst } from '../announce/announce.js';
 import type { TakeoverContext } from '../context.js';

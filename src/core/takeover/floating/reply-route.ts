@@ -5,12 +5,12 @@
  * an alarm there, as it does if IPv6 is disabled.
  */
 
-import type { IpPrefix } from '../../../config/cluster.js';
-import type { Ms } from '../../base/time.js';
-import { isRoutedNet } from '../../configured/routed.js';
+import type { IpPrefix } from '../../../base/cluster.js';
+import { isRoutedNet } from '../../../base/configured/routed.js';
+import { samePrefix, isLinkLocal } from '../../../base/ip.js';
+import type { Ms } from '../../../base/time.js';
 import type { Route } from '../../input.js';
 import type { UnanswerableCause } from '../../reporting/alarm.js';
-import { samePrefix, isLinkLocal } from '../../wire/ip.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { activeNicForNet } from '../host/own-nets.js';

@@ -4,8 +4,8 @@
  * client or network manager removes and adds again comes last, so a virtual IP must then be added again too.
  */
 
-import type { Cluster } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../base/computed-once.js';
+import type { Cluster } from '../../../base/cluster.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
 import type { Address, NicObservation } from '../../input.js';
 import type { TakeoverContext } from '../context.js';
 import { endangersSecondaries, isSecondary, isSecondaryOf } from '../nic-config/dependent-addresses.js';

@@ -3,8 +3,8 @@
  * host, baton repairs that immediately, and waits longer each time if it keeps happening.
  */
 
-import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
-import type { Ms } from '../../base/time.js';
+import { repairBackOff, REPAIR_BACK_OFF_RESET_MS } from '../../../base/back-off.js';
+import type { Ms } from '../../../base/time.js';
 import type { NicObservation } from '../../input.js';
 import type { Cause } from '../../reporting/cause.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';

@@ -1,6 +1,6 @@
 /** Decides how much of its host a node may change. Nothing needs to change on a host where no address can move. */
 
-import type { Cluster, ClusterNode } from '../../../config/cluster.js';
+import type { Cluster, ClusterNode } from '../../../base/cluster.js';
 
 interface NodeInCluster {
   cluster: Cluster;

@@ -5,7 +5,7 @@
  * but not across a stop or a reboot.
  */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { configuredNicNames } from '../../health/interfaces/nic-index.js';
 import type { NicObservation } from '../../input.js';
 import { logEvent } from '../alarms.js';

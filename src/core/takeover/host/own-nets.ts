@@ -3,8 +3,8 @@
  * IPs belong.
  */
 
-import type { ClusterNode, Net, NodeNet } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../base/computed-once.js';
+import type { ClusterNode, Net, NodeNet } from '../../../base/cluster.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { Input, NicObservation } from '../../input.js';
 import type { TakeoverContext } from '../context.js';

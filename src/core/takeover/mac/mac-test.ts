@@ -13,17 +13,17 @@
  * reason, a MAC that moves between this node's NICs is used during its test.
  */
 
-import type { Ms } from '../../base/time.js';
+import { ipFamily, linkLocalAddressOfMac, isLinkLocal } from '../../../base/ip.js';
+import { macvlanName } from '../../../base/macvlan.js';
+import type { Ms } from '../../../base/time.js';
 import { ownSenderAddress, unownedSenderAddress } from '../../health/targets/target-frames.js';
 import type { Input } from '../../input.js';
 import { addressesBlockedByConfigChange } from '../../membership/leases/lease-config.js';
 import type { AlarmKey } from '../../reporting/alarm-key.js';
 import type { Cause } from '../../reporting/cause.js';
 import { arpProbe, arpRequest } from '../../wire/arp.js';
-import { ipFamily, linkLocalAddressOfMac, isLinkLocal } from '../../wire/ip.js';
 import { decodeMacTest, encodeMacTest, type MacTestMessage } from '../../wire/mac-test.js';
 import { readMac } from '../../wire/mac.js';
-import { macvlanName } from '../../wire/macvlan.js';
 import { neighborProbeFrame, neighborSolicitationFrame } from '../../wire/ndp.js';
 import { PART_KIND } from '../../wire/part.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';

@@ -11,12 +11,12 @@
  * ARP, neighbor discovery and announcements, which are sent from it.
  */
 
+import { backOffDelayMs } from '../../../base/back-off.js';
+import { isMacvlanName, macvlanAlias, macvlanName } from '../../../base/macvlan.js';
+import type { Ms } from '../../../base/time.js';
 import type { KernelNetworkChange } from '../../action.js';
-import { backOffDelayMs } from '../../base/back-off.js';
-import type { Ms } from '../../base/time.js';
 import { hasConfiguredNic, configuredNicNames } from '../../health/interfaces/nic-index.js';
 import type { NicObservation } from '../../input.js';
-import { isMacvlanName, macvlanAlias, macvlanName } from '../../wire/macvlan.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { evaluateBy } from '../floating/evaluation-schedule.js';

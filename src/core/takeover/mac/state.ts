@@ -3,7 +3,7 @@
  * network accepts them.
  */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 
 /** The test of one MAC address on one NIC. */
 export interface MacReachabilityTest {

@@ -3,7 +3,7 @@
  * address's MAC.
  */
 
-import { macvlanName } from '../../wire/macvlan.js';
+import { macvlanName } from '../../../base/macvlan.js';
 import type { TakeoverContext } from '../context.js';
 import type { FloatingAddress } from '../floating/floating-address.js';
 import { activeNicForNet } from '../host/own-nets.js';

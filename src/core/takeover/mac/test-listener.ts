@@ -3,10 +3,10 @@
  * received.
  */
 
-import type { Ms } from '../../base/time.js';
+import { UNSPECIFIED_V4, UNSPECIFIED_V6 } from '../../../base/ip.js';
+import type { Ms } from '../../../base/time.js';
 import { decodeArp } from '../../wire/arp.js';
 import { decodeEthernet, ETHERTYPE_ARP, ETHERTYPE_IPV6 } from '../../wire/ethernet.js';
-import { UNSPECIFIED_V4, UNSPECIFIED_V6 } from '../../wire/ip.js';
 import { encodeMacTest, type MacTestMessage } from '../../wire/mac-test.js';
 import { readMac } from '../../wire/mac.js';
 import { decodeNdp } from '../../wire/ndp.js';

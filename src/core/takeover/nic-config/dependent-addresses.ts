@@ -5,9 +5,10 @@
  * cost the host its own addresses and routes.
  */
 
-import { memoizeByObject } from '../../base/computed-once.js';
-import { PACKAGE_ROUTE_PROTOCOL, type Address, type NicObservation, type Route } from '../../input.js';
-import { samePrefix } from '../../wire/ip.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
+import { PACKAGE_ROUTE_PROTOCOL } from '../../../base/configured/routed.js';
+import { samePrefix } from '../../../base/ip.js';
+import type { Address, NicObservation, Route } from '../../input.js';
 import type { TakeoverContext } from '../context.js';
 import { buildRunDirectoryRecord } from '../daemon-run/run-record.js';
 import { floatingAddresses, nicAddressKey } from '../floating/floating-address.js';

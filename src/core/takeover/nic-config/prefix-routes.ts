@@ -4,8 +4,8 @@
  * precedes the one on the new interface, so replies would still leave through the failed one.
  */
 
+import { samePrefix } from '../../../base/ip.js';
 import type { Address, NicObservation, Route } from '../../input.js';
-import { samePrefix } from '../../wire/ip.js';
 import { IFA_F_NOPREFIXROUTE } from './identity.js';
 
 const PROTOCOL_KERNEL = 2;

@@ -1,7 +1,7 @@
 /** Finds the routes that can safely replace recorded ones while no other change of the interface is recorded. */
 
+import { isLinkLocal, samePrefix } from '../../../base/ip.js';
 import type { Route } from '../../input.js';
-import { isLinkLocal, samePrefix } from '../../wire/ip.js';
 import { isFromRouterAdvertisement } from './advertised-routes.js';
 import { canonicalRouteText, IFA_F_NOPREFIXROUTE, routeKey } from './identity.js';
 import type { NicConfig } from './nic-config.js';

@@ -5,9 +5,9 @@
  *   started or adopted ──▶ early monitors ──pass──▶ watched ──a process exits──▶ early monitors ──▶ watched or failed
  */
 
-import type { Cluster, PackageProgram } from '../../../config/cluster.js';
-import { batchIntervalMs } from '../../base/batching.js';
-import type { Ms } from '../../base/time.js';
+import { batchIntervalMs } from '../../../base/batching.js';
+import type { Cluster, PackageProgram } from '../../../base/cluster.js';
+import type { Ms } from '../../../base/time.js';
 import { RESTART_GRACE_MS, crashRetryMs } from '../../health/checks/check-crash.js';
 import type { TakeoverContext } from '../context.js';
 import { hasMonitorPassed, monitorResult } from './result.js';

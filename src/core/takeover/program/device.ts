@@ -6,7 +6,7 @@
  * runs only between the stop of the program and the release, when no other command of the package runs, and never on a standby.
  */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { ProgramRun } from '../../input.js';
 import type { TakeoverContext } from '../context.js';
 import { nextRequestId } from '../host/pending-changes.js';

@@ -3,8 +3,8 @@
  * operators and the programs themselves.
  */
 
-import { batchIntervalMs } from '../../base/batching.js';
-import { findPackage } from '../../base/lookup.js';
+import { batchIntervalMs } from '../../../base/batching.js';
+import { findPackage } from '../../../base/lookup.js';
 import type { Input } from '../../input.js';
 import type { OperatorAnswer, OperatorRequest } from '../../request.js';
 import { logEvent } from '../alarms.js';

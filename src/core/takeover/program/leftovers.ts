@@ -3,7 +3,7 @@
  * verified (rules X4, X5).
  */
 
-import type { Cluster } from '../../../config/cluster.js';
+import type { Cluster } from '../../../base/cluster.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { OCF_EXIT_CODE } from '../../placement/ocf.js';
 import { awaitsDeviceRelease } from './device.js';

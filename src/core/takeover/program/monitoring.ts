@@ -3,8 +3,8 @@
  * themselves.
  */
 
-import type { PackageProgram } from '../../../config/cluster.js';
-import type { Ms } from '../../base/time.js';
+import type { PackageProgram } from '../../../base/cluster.js';
+import type { Ms } from '../../../base/time.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { runProgramCommand } from './commands.js';

@@ -1,6 +1,6 @@
 /** Rule R8: decides whether a unit may take longer to stop than its ordinary timeout allows. */
 
-import { findPackage } from '../../base/lookup.js';
+import { findPackage } from '../../../base/lookup.js';
 import { placementReasons } from '../../membership/replication/reasons.js';
 import { isUnhurriedStop } from '../../reporting/placement-causes.js';
 import type { TakeoverContext } from '../context.js';

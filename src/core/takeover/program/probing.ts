@@ -5,8 +5,8 @@
  * Probes are kept apart from the other runs of the package, so no start, stop or shutdown ever waits for one.
  */
 
-import type { PackageProgram } from '../../../config/cluster.js';
-import type { Ms } from '../../base/time.js';
+import type { PackageProgram } from '../../../base/cluster.js';
+import type { Ms } from '../../../base/time.js';
 import { exclusivePackages } from '../../membership/fencing/exclusive.js';
 import type { TakeoverContext } from '../context.js';
 import { terminateRun, discardProgramRunRecord, probeStandbyProgram } from './commands.js';

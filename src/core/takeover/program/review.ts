@@ -3,10 +3,10 @@
  * (rule R6).
  */
 
-import { isHeld, nextHold } from '../../base/avoidance.js';
-import { backOffDelayMs } from '../../base/back-off.js';
-import { findPackage } from '../../base/lookup.js';
-import type { Ms } from '../../base/time.js';
+import { isHeld, nextHold } from '../../../base/avoidance.js';
+import { backOffDelayMs } from '../../../base/back-off.js';
+import { findPackage } from '../../../base/lookup.js';
+import type { Ms } from '../../../base/time.js';
 import type { LocalPackageState } from '../../environment.js';
 import { compareVersions, formatStateVersion } from '../../membership/replication/cluster-state.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm, recordDecision } from '../alarms.js';

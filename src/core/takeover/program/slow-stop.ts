@@ -1,6 +1,6 @@
 /** Rule R8: watches a planned stop, reports it once it is slow, and ends it if the node has lost its lease. */
 
-import { FAR_FUTURE, type Ms } from '../../base/time.js';
+import { FAR_FUTURE, type Ms } from '../../../base/time.js';
 import { programTimeoutMs } from '../../placement/programs.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';

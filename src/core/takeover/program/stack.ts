@@ -3,11 +3,11 @@
  * and only the top one is stopped. No plan is stored, so a restarted daemon sees the same stack.
  */
 
-import type { Cluster, PackageProgram } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../base/computed-once.js';
-import { findPackage } from '../../base/lookup.js';
+import type { Cluster, PackageProgram } from '../../../base/cluster.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
+import { programsInStartOrder } from '../../../base/configured/package-programs.js';
+import { findPackage } from '../../../base/lookup.js';
 import type { ProgramRun } from '../../input.js';
-import { programsInStartOrder } from '../../placement/programs.js';
 import type { TakeoverContext } from '../context.js';
 import { commandResult } from './result.js';
 import type { PackageProgramState, TrackedProgramRun } from './state.js';

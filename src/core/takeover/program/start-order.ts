@@ -3,10 +3,10 @@
  * programs count as started or as released (rule R5).
  */
 
-import type { Package } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../base/computed-once.js';
-import { findPackage } from '../../base/lookup.js';
-import { isProgram } from '../../placement/programs.js';
+import type { Package } from '../../../base/cluster.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
+import { isProgram } from '../../../base/configured/package-programs.js';
+import { findPackage } from '../../../base/lookup.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackage, type FloatingAddress } from '../floating/floating-address.js';
 import { isMonitoringSuspended } from '../floating/serving-permission.js';

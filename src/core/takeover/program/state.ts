@@ -1,6 +1,6 @@
 /** Defines the state of the programs that this node runs, as plain data. */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { ProgramRun } from '../../input.js';
 import type { Cause } from '../../reporting/cause.js';
 import type { ProgramStatus } from '../../status.js';

@@ -1,9 +1,9 @@
 /** Builds the status of this node's programs for `baton status` and `baton why`. */
 
-import type { Package } from '../../../config/cluster.js';
-import type { Ms } from '../../base/time.js';
+import type { Package } from '../../../base/cluster.js';
+import { packagesWithPrograms, programsInStartOrder } from '../../../base/configured/package-programs.js';
+import type { Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
-import { packagesWithPrograms, programsInStartOrder } from '../../placement/programs.js';
 import type { ProgramStatus } from '../../status.js';
 import { findLeftoverProgram } from './leftovers.js';
 import { degradedReason } from './monitoring.js';

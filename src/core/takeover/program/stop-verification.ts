@@ -7,11 +7,11 @@
  *                                              unclean
  */
 
-import type { PackageProgram } from '../../../config/cluster.js';
-import type { Ms } from '../../base/time.js';
+import type { PackageProgram } from '../../../base/cluster.js';
+import { programsInStartOrder } from '../../../base/configured/package-programs.js';
+import type { Ms } from '../../../base/time.js';
 import { exclusivePackages } from '../../membership/fencing/exclusive.js';
 import { BLANK_VERSION, compareVersions, isAfterForce } from '../../membership/replication/cluster-state.js';
-import { programsInStartOrder } from '../../placement/programs.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import {

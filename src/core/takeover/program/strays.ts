@@ -8,8 +8,8 @@
  *   storage               never touched, because an unmount writes (rule X6)
  */
 
-import type { PackageProgram } from '../../../config/cluster.js';
-import type { Ms } from '../../base/time.js';
+import type { PackageProgram } from '../../../base/cluster.js';
+import type { Ms } from '../../../base/time.js';
 import type { ClusterState } from '../../membership/replication/cluster-state.js';
 import { logEvent, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';

@@ -3,10 +3,10 @@
  * counts as degraded, and its monitor adds the route when the network returns.
  */
 
-import type { CommandLine, PackageProgram } from '../../../config/cluster.js';
-import { findPackage } from '../../base/lookup.js';
-import { clientNetsByPackage } from '../../configured/client-nets.js';
-import { isLinkLocal, samePrefix } from '../../wire/ip.js';
+import type { CommandLine, PackageProgram } from '../../../base/cluster.js';
+import { clientNetsByPackage } from '../../../base/configured/client-nets.js';
+import { isLinkLocal, samePrefix } from '../../../base/ip.js';
+import { findPackage } from '../../../base/lookup.js';
 import type { TakeoverContext } from '../context.js';
 import { floatingAddressesOfPackageOnNet } from '../floating/floating-address.js';
 import { primaryAndStandbyNics } from '../host/own-nets.js';

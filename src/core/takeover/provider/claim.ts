@@ -7,8 +7,8 @@
  *     └──still elsewhere──┘◀───────taken away──────┘
  */
 
-import { backOffDelayMs, REPAIR_BACK_OFF_RESET_MS, repairBackOff } from '../../base/back-off.js';
-import type { Ms } from '../../base/time.js';
+import { backOffDelayMs, REPAIR_BACK_OFF_RESET_MS, repairBackOff } from '../../../base/back-off.js';
+import type { Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { ProviderAnswer } from '../../io/provider-command.js';
 import { formatStateVersion } from '../../membership/replication/cluster-state.js';

@@ -1,6 +1,6 @@
 /** Starts the provider commands that are due, at a pace that spares the provider's rate limit and this host. */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { PROVIDER_RUN_PREFIX, providerCommandOptions } from '../../io/provider-command.js';
 import { isConfirmed } from './claim.js';
 import { apiPacing, type ProviderContext } from './context.js';

@@ -3,7 +3,7 @@
  * states and never changes them, so the provider's API never causes a failover.
  */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { HealthState } from '../../health/state.js';
 import type { Input } from '../../input.js';
 import { parseProviderAnswer } from '../../io/provider-command.js';

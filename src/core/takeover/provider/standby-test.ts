@@ -3,9 +3,9 @@
  * failover needs them. There is one test for each account, however many addresses it has, and no claim waits for it.
  */
 
-import type { Cluster } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../base/computed-once.js';
-import type { Ms } from '../../base/time.js';
+import type { Cluster } from '../../../base/cluster.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
+import type { Ms } from '../../../base/time.js';
 import type { Input } from '../../input.js';
 import { parseProviderAnswer, PROVIDER_RUN_PREFIX, providerCommandOptions } from '../../io/provider-command.js';
 import type { AlarmKey } from '../../reporting/alarm-key.js';

@@ -1,9 +1,9 @@
 /** Defines the state of this node's provider addresses, and lists the addresses that it may have to claim. */
 
-import type { Cluster } from '../../../config/cluster.js';
-import type { ProviderAddress } from '../../../config/model/provider-address.js';
-import { memoizeByObject } from '../../base/computed-once.js';
-import type { Ms } from '../../base/time.js';
+import type { Cluster } from '../../../base/cluster.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
+import type { ProviderAddress } from '../../../base/model/provider-address.js';
+import type { Ms } from '../../../base/time.js';
 import type { ProviderCommand } from '../../io/provider-command.js';
 
 export interface ProviderState {

@@ -1,7 +1,7 @@
 /** Builds the part of a package's status that is about its provider addresses. */
 
-import { findPackage } from '../../base/lookup.js';
-import type { Ms } from '../../base/time.js';
+import { findPackage } from '../../../base/lookup.js';
+import type { Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { MembershipState } from '../../membership/state.js';
 import type { PackageStatus, ProviderAddressStatus, ProviderStatus } from '../../status.js';

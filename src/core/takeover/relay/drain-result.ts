@@ -1,6 +1,6 @@
 /** Records what became of the connections of a drain, for the event log and for the status of every node. */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { DrainOutcome } from '../../io/relay.js';
 import { compareVersions, type ClusterState } from '../../membership/replication/cluster-state.js';
 import type { Cause } from '../../reporting/cause.js';

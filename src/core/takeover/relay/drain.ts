@@ -1,8 +1,8 @@
 /** Counts and resets the connections of a drain through the driver, runs the `onDrain` command and reports progress. */
 
-import { findPackage } from '../../base/lookup.js';
-import type { Ms } from '../../base/time.js';
-import { secretsInCommand } from '../../configured/secret.js';
+import { secretsInCommand } from '../../../base/configured/secret.js';
+import { findPackage } from '../../../base/lookup.js';
+import type { Ms } from '../../../base/time.js';
 import type { NodeEnvironment } from '../../environment.js';
 import type { Input } from '../../input.js';
 import { DRAIN_HOOK_PREFIX, type ConnectionsCounted, type DrainAction } from '../../io/relay.js';

@@ -1,7 +1,7 @@
 /** Sends and awaits the frames of a path test, on either node. */
 
-import type { Ms } from '../../base/time.js';
-import { ALL_NODES_MULTICAST } from '../../wire/ip.js';
+import { ALL_NODES_MULTICAST } from '../../../base/ip.js';
+import type { Ms } from '../../../base/time.js';
 import {
   ARRIVAL,
   encodePathTestFrame,

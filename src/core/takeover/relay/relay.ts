@@ -3,8 +3,8 @@
  * this node has something to do with such a move.
  */
 
-import type { Ms } from '../../base/time.js';
-import { retainEntries } from '../../configured/removed-names.js';
+import { retainEntries } from '../../../base/configured/removed-names.js';
+import type { Ms } from '../../../base/time.js';
 import type { Input } from '../../input.js';
 import type { GateRelay } from '../../io/relay.js';
 import { hasMoveInProgress } from '../../membership/moves/move.js';

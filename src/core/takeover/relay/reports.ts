@@ -1,7 +1,7 @@
 /** Sends this node's progress in relayed moves to the other nodes, and records theirs. */
 
-import { packageIndex } from '../../base/lookup.js';
-import type { Ms } from '../../base/time.js';
+import { packageIndex } from '../../../base/lookup.js';
+import type { Ms } from '../../../base/time.js';
 import { isRelayed, type RelayedPlacement } from '../../membership/moves/move.js';
 import { relayedMoves } from '../../membership/moves/relayed-move.js';
 import { compareVersions, formatStateVersion, type StateVersion } from '../../membership/replication/cluster-state.js';

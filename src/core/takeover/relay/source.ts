@@ -10,8 +10,8 @@
  * Before the switch, the node can abandon the relay and release the package as in an ordinary move.
  */
 
-import { findPackage } from '../../base/lookup.js';
-import type { Ms } from '../../base/time.js';
+import { findPackage } from '../../../base/lookup.js';
+import type { Ms } from '../../../base/time.js';
 import { RELAY_LINGER_MS } from '../../io/relay.js';
 import { forwardingMs } from '../../io/relay.js';
 import { type RelayedPlacement, hasMoveInProgress, isRelayOrdered } from '../../membership/moves/move.js';

@@ -1,6 +1,6 @@
 /** Defines this node's state for the relayed moves that it takes part in, as plain data. */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { ConnectionsCounted, DrainOutcome } from '../../io/relay.js';
 import type { StateVersion } from '../../membership/replication/cluster-state.js';
 import type { Cause } from '../../reporting/cause.js';

@@ -1,6 +1,6 @@
 /** Finds a package's relay rules in the gate writes that the kernel has confirmed or that are pending. */
 
-import { memoizeByObject } from '../../base/computed-once.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
 import type { GateRelay } from '../../io/relay.js';
 import type { DesiredGateState, GateState } from '../floating/state.js';
 import { packageOfRelayId } from './state.js';

@@ -3,8 +3,8 @@
  * cannot make the whole move fail.
  */
 
+import { ipFamily, samePrefix } from '../../../base/ip.js';
 import type { NicObservation, Route } from '../../input.js';
-import { ipFamily, samePrefix } from '../../wire/ip.js';
 import { wouldMergeWithStaticRoute } from '../nic-config/advertised-routes.js';
 import type { NicConfig } from '../nic-config/nic-config.js';
 

@@ -4,8 +4,8 @@
  * detection once a minute and whenever the address moves.
  */
 
-import type { NodeNet } from '../../../config/cluster.js';
-import type { Ms } from '../../base/time.js';
+import type { NodeNet } from '../../../base/cluster.js';
+import type { Ms } from '../../../base/time.js';
 import type { NicObservation } from '../../input.js';
 import { isMovableAddress } from '../../io/movable-address.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';

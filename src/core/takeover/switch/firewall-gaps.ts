@@ -4,7 +4,7 @@
  * take over, and it never takes the addresses off an interface that has them.
  */
 
-import type { NodeNet } from '../../../config/cluster.js';
+import type { NodeNet } from '../../../base/cluster.js';
 import type { NodeEnvironment } from '../../environment.js';
 import { configuredNicNames } from '../../health/interfaces/nic-index.js';
 import type { FirewallGap } from '../../input.js';

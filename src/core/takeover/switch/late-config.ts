@@ -6,8 +6,8 @@
  * address is removed from the primary, and would reject the routes that are yet to come.
  */
 
-import type { NodeNet } from '../../../config/cluster.js';
-import type { Ms } from '../../base/time.js';
+import type { NodeNet } from '../../../base/cluster.js';
+import type { Ms } from '../../../base/time.js';
 import type { Route } from '../../input.js';
 import type { TakeoverContext } from '../context.js';
 import { isFromRouterAdvertisement } from '../nic-config/advertised-routes.js';

@@ -15,9 +15,9 @@
  * completed or undone.
  */
 
-import type { NodeNet } from '../../../config/cluster.js';
+import type { NodeNet } from '../../../base/cluster.js';
+import type { Ms } from '../../../base/time.js';
 import type { KernelNetworkChange } from '../../action.js';
-import type { Ms } from '../../base/time.js';
 import { describeNicHealth } from '../../health/interfaces/verdict.js';
 import { derivePlaceholderMac } from '../../wire/mac.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';

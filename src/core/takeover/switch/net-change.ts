@@ -7,11 +7,11 @@
  * observed again.
  */
 
-import type { NodeNet } from '../../../config/cluster.js';
+import { nextHold } from '../../../base/avoidance.js';
+import { backOffDelayMs } from '../../../base/back-off.js';
+import type { NodeNet } from '../../../base/cluster.js';
+import type { Ms } from '../../../base/time.js';
 import type { KernelNetworkChange } from '../../action.js';
-import { nextHold } from '../../base/avoidance.js';
-import { backOffDelayMs } from '../../base/back-off.js';
-import type { Ms } from '../../base/time.js';
 import { isAvoidedForLoss } from '../../health/interfaces/verdict.js';
 import type { NicObservation, KernelStepFailure } from '../../input.js';
 import { clearTakeoverAlarm, logEvent, raiseTakeoverAlarm, recordDecision } from '../alarms.js';

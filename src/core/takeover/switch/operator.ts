@@ -1,6 +1,6 @@
 /** Handles an operator's requests about interface failover: a manual switch to another interface, a lock, and an unlock. */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { hasConfiguredNic, configuredNicNames } from '../../health/interfaces/nic-index.js';
 import { describeNicHealth } from '../../health/interfaces/verdict.js';
 import { isClusterRequest } from '../../io/request-fields.js';

@@ -3,10 +3,10 @@
  * before baton adds them (RFC 5227 section 2.1), and raises an alarm if one stays missing or another host uses it.
  */
 
-import type { ClusterNode, IpPrefix, NodeNet } from '../../../config/cluster.js';
-import { memoizeByObject } from '../../base/computed-once.js';
-import type { Ms } from '../../base/time.js';
-import { isRoutedNet } from '../../configured/routed.js';
+import type { ClusterNode, IpPrefix, NodeNet } from '../../../base/cluster.js';
+import { memoizeByObject } from '../../../base/computed-once.js';
+import { isRoutedNet } from '../../../base/configured/routed.js';
+import type { Ms } from '../../../base/time.js';
 import { buildAddressProbeFrame } from '../../health/targets/target-frames.js';
 import type { Address } from '../../input.js';
 import type { MissingAddress } from '../../reporting/alarm.js';

@@ -3,7 +3,7 @@
  * that undoes it.
  */
 
-import type { IpPrefix } from '../../../config/cluster.js';
+import type { IpPrefix } from '../../../base/cluster.js';
 import type { KernelNetworkChange } from '../../action.js';
 import type { NicObservation } from '../../input.js';
 import type { OwnedResources } from '../host/owned-resources.js';

@@ -4,7 +4,7 @@
  *   idle ──request──▶ changing ──result──▶ observing ──the affected interfaces are read──▶ idle
  */
 
-import type { Ms } from '../../base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { NetState, PendingNetChange } from './state.js';
 
 export function pendingChange({ progress: { phase } }: NetState): PendingNetChange | null {

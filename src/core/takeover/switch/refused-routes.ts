@@ -4,10 +4,10 @@
  * increasing intervals.
  */
 
-import type { NodeNet } from '../../../config/cluster.js';
+import { backOffDelayMs } from '../../../base/back-off.js';
+import type { NodeNet } from '../../../base/cluster.js';
+import type { Ms } from '../../../base/time.js';
 import type { KernelNetworkChange } from '../../action.js';
-import { backOffDelayMs } from '../../base/back-off.js';
-import type { Ms } from '../../base/time.js';
 import type { KernelStepFailure } from '../../input.js';
 import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';

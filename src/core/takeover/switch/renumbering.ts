@@ -4,7 +4,7 @@
  * host, and stays (invariant S6).
  */
 
-import type { NodeNet } from '../../../config/cluster.js';
+import type { NodeNet } from '../../../base/cluster.js';
 import type { Address, NicObservation } from '../../input.js';
 import type { Cause } from '../../reporting/cause.js';
 import type { TakeoverContext } from '../context.js';

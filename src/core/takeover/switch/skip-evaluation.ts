@@ -1,8 +1,8 @@
 /** Decides when a network must be evaluated for an interface failover or a repair. */
 
-import type { NodeNet } from '../../../config/cluster.js';
-import { REPAIR_BACK_OFF_RESET_MS } from '../../base/back-off.js';
-import type { Ms } from '../../base/time.js';
+import { REPAIR_BACK_OFF_RESET_MS } from '../../../base/back-off.js';
+import type { NodeNet } from '../../../base/cluster.js';
+import type { Ms } from '../../../base/time.js';
 import type { NicHealthVerdict } from '../../health/interfaces/nic-state.js';
 import { failbackHeldUntil, replacementsFor } from '../../health/interfaces/verdict.js';
 import type { Input } from '../../input.js';

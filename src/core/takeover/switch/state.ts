@@ -1,7 +1,7 @@
 /** Defines the state of interface failover: what is known about each network of this node. The state is plain data. */
 
+import type { Ms } from '../../../base/time.js';
 import type { KernelNetworkChange } from '../../action.js';
-import type { Ms } from '../../base/time.js';
 import type { NicObservation } from '../../input.js';
 import type { Cause } from '../../reporting/cause.js';
 import type { NicHealth } from '../../status.js';

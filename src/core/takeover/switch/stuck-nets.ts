@@ -1,6 +1,6 @@
 /** Decides which networks cannot leave their failed interface, although another of their interfaces works. */
 
-import type { NodeNet } from '../../../config/cluster.js';
+import type { NodeNet } from '../../../base/cluster.js';
 import type { TakeoverContext } from '../context.js';
 import { primaryAndStandbyNics } from '../host/own-nets.js';
 import { FAILED_NIC_RETRY_DELAY_MS, reasonNicCannotTakeAddresses } from './nic-selection.js';

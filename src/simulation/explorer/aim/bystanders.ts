@@ -1,7 +1,7 @@
 /** Defines strategies for faults that spare the active node (rule S25), and for the transfer of the coordinator's role. */
 
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { faultAt, type Injection } from '../injection.js';
 import { chance, pick, randomDuration } from '../sampling.js';
 import type { GeneratedCluster } from '../topology.js';

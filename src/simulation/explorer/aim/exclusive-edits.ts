@@ -1,7 +1,7 @@
 /** Defines a strategy for edits that take an exclusive package off a node. */
 
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { faultAt, type Injection } from '../injection.js';
 import { chance, pick, randomDuration } from '../sampling.js';
 import {

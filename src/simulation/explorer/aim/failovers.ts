@@ -5,7 +5,7 @@
  */
 
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { leaderChangeFaults } from '../check-faults.js';
 import { faultAt, type Injection } from '../injection.js';
 import { chance, pick, shuffled, randomDuration } from '../sampling.js';

@@ -5,7 +5,7 @@
 
 import { scenarioSchema } from '../../../../drivers/scenario/scenario.js';
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { faultAt } from '../injection.js';
 import { chance, pick, pickWeighted } from '../sampling.js';
 import type { GeneratedCluster } from '../topology.js';

@@ -1,7 +1,7 @@
 /** Defines the strategy in which nodes boot with files that were left on their disks: an edited one, or an older one. */
 
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { faultAt, type Injection } from '../injection.js';
 import { chance, pick, shuffled } from '../sampling.js';
 import { CONFIG_CHANGE_AT_MS, CONFIG_CHANGE_TIMING } from './config-changes.js';

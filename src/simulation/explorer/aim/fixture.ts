@@ -5,7 +5,7 @@
 
 import { scenarioSchema } from '../../../../drivers/scenario/scenario.js';
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { Injection } from '../injection.js';
 import type { InjectionSchedule } from '../schedule.js';
 import { addStorageNetToConfig, addStorageNetToTopology } from '../storage-network.js';

@@ -1,7 +1,7 @@
 /** Defines a strategy for pairs without a ping target. No fault gives the active node a reason to lose its package (S10). */
 
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { faultAt } from '../injection.js';
 import { chance, pick } from '../sampling.js';
 import {

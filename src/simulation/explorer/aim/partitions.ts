@@ -1,7 +1,7 @@
 /** Defines strategies that partition the cluster while leases are running, to provoke two owners of one address. */
 
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { drawTargetLoss } from '../cluster-file.js';
 import { HEURISTICS_FENCE_AGENT } from '../cluster-file.js';
 import { faultAt, type Injection } from '../injection.js';

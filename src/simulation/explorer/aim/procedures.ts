@@ -1,7 +1,7 @@
 /** Defines strategies in which an operator follows the procedures of the manual, and makes only true statements. */
 
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { ARBITER } from '../../invariant/voter-conditions.js';
 import { chance, pick, pickWeighted, randomDuration, shuffled } from '../sampling.js';
 import type { FaultInjectionStrategy, GeneratedClusterAndSchedule } from './fixture.js';

@@ -1,7 +1,7 @@
 /** Defines strategies that start and stop programs while the programs, their daemon or their node fail. */
 
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { faultAt, type Injection } from '../injection.js';
 import { generatePrograms, generateProgramFault } from '../programs.js';
 import { pick, randomDuration } from '../sampling.js';

@@ -1,7 +1,7 @@
 /** Defines the strategy that injects faults while a pair switches from `quorum: none` to a quorum (rules F10 to F13). */
 
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { COORDINATOR_PLACEHOLDER } from '../fault-kinds.js';
 import { faultAt, type Injection } from '../injection.js';
 import { chance, pick } from '../sampling.js';

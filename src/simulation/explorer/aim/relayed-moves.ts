@@ -5,7 +5,7 @@
  */
 
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { OperatorRequest } from '../../../core/request.js';
 import { ANY_RUNNING_NODE, COORDINATOR_PLACEHOLDER } from '../fault-kinds.js';
 import { faultAt, type Injection } from '../injection.js';

@@ -4,7 +4,7 @@
  */
 
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { applicableFaultKinds, pickNode, PACKAGE_OWNER_PLACEHOLDER, type FaultKind } from '../fault-kinds.js';
 import { faultAt, type Injection } from '../injection.js';
 import { generateChecks } from '../packages.js';

@@ -1,7 +1,7 @@
 /** Defines a strategy for packages that compete for room. Each has room on its first node, but perhaps not on the others (L16). */
 
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { faultAt } from '../injection.js';
 import { chance, pick, shuffled } from '../sampling.js';
 import {

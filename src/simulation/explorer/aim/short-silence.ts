@@ -1,7 +1,7 @@
 /** Defines a strategy against the rule that no node is fenced before it has been silent for `nodeTimeout` (S27). */
 
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { faultAt, type Injection } from '../injection.js';
 import { chance, pick } from '../sampling.js';
 import {

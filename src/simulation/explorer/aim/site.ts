@@ -1,7 +1,7 @@
 /** Generates a small cluster, and collects the steps of an operator's procedure on it, one after another. */
 
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { ARBITER } from '../../invariant/voter-conditions.js';
 import { ANY_RUNNING_NODE } from '../fault-kinds.js';
 import type { Injection } from '../injection.js';

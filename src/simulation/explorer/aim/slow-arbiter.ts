@@ -1,7 +1,7 @@
 /** Defines a strategy against the rules that let a node rely on a slow or pausing arbiter (A9 to A11). */
 
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { faultAt } from '../injection.js';
 import { chance, pick } from '../sampling.js';
 import {

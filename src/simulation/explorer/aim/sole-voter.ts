@@ -1,7 +1,7 @@
 /** Defines strategies against a node that serves without a lease because it is the only voter (rules O1 to O7). */
 
 import type { Random } from '../../../../drivers/simulator/random.js';
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { drawTargetLoss } from '../cluster-file.js';
 import { faultAt, type Injection } from '../injection.js';
 import { chance, pick } from '../sampling.js';

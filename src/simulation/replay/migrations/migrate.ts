@@ -3,7 +3,7 @@
  * were added since get their initial values, and fields whose form has changed are converted.
  */
 
-import { isRecord } from '../../../core/base/guards.js';
+import { isRecord } from '../../../base/guards.js';
 import { newSession } from '../../../core/health/sessions/session.js';
 import { initialMembershipPeer } from '../../../core/membership/peers/heartbeat-header.js';
 import { Node, type NodeOptions, type NodeState } from '../../../core/node.js';

@@ -1,7 +1,7 @@
 /** Migrates what the versions up to 0.9.0 recorded. */
 
-import type { Hold } from '../../../core/base/avoidance.js';
-import type { Ms } from '../../../core/base/time.js';
+import type { Hold } from '../../../base/avoidance.js';
+import type { Ms } from '../../../base/time.js';
 import type { LossFindings, NicAvoidance, NicQuality } from '../../../core/health/quality/state.js';
 import type { NodeState } from '../../../core/node.js';
 import { copy, move, type Fields } from './fields.js';

@@ -1,7 +1,7 @@
 /** Compares the audit of a configuration with that of an earlier one, fault by fault. */
 
-import type { Ms } from '../../../core/base/time.js';
-import { withoutZone } from '../../../core/wire/ip.js';
+import { withoutZone } from '../../../base/ip.js';
+import type { Ms } from '../../../base/time.js';
 import { faultLine, isServiceFault, type AuditCaseResult } from '../audit-case.js';
 import { holdersIn, type CompleteAudit } from '../audit.js';
 import type { AuditFinding } from '../finding.js';

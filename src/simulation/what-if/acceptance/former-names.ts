@@ -1,8 +1,8 @@
 /** Finds the name that each component of a cluster had in an earlier configuration, so that neither a new name nor an exchange of roles is a change. */
 
-import type { ClusterNode, Package } from '../../../config/cluster.js';
+import type { ClusterNode, Package } from '../../../base/cluster.js';
+import { pingTargetsOf } from '../../../base/configured/routed.js';
 import { ownAddresses } from '../../../config/draft.js';
-import { pingTargetsOf } from '../../../core/configured/routed.js';
 import type { WhatIfSituation } from '../situation.js';
 import { cardOf, nicsOnNets, pingTargetAddresses } from '../wiring.js';
 

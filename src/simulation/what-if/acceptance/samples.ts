@@ -1,6 +1,6 @@
 /** Repeats a fault at several moments, because its downtime depends on when it occurs between two heartbeats, polls or checks. */
 
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import { servicesLostIn, type AuditCaseResult } from '../audit-case.js';
 import type { CaseSimulator } from '../audit.js';
 import type { WhatIfSituation } from '../situation.js';

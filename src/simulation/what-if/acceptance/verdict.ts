@@ -1,7 +1,7 @@
 /** Decides whether an audit accepts a cluster. The exit code and every report of `baton audit` follow this verdict. */
 
+import type { Ms } from '../../../base/time.js';
 import { formatConfigDuration } from '../../../config/values/duration.js';
-import type { Ms } from '../../../core/base/time.js';
 import { faultLine, isServiceFault, type AuditCaseResult } from '../audit-case.js';
 import {
   createCaseSimulator,

@@ -1,6 +1,6 @@
 /** Words the reasons for which an audit fails. */
 
-import type { Ms } from '../../../core/base/time.js';
+import type { Ms } from '../../../base/time.js';
 import type { DowntimeChange } from './comparison.js';
 
 export function describeUnjudged(name: string): string {

@@ -1,5 +1,5 @@
 import { describe, expect, it, test } from 'vitest';
-import type { Cluster } from '../../../../src/config/cluster.js';
+import type { Cluster } from '../../../../src/base/cluster.js';
 import type { Action } from '../../../../src/core/action.js';
 import type { NodeEnvironment } from '../../../../src/core/environment.js';
 import {

@@ -2,8 +2,8 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import type { Ms } from '../../../../src/base/time.js';
 import type { Action } from '../../../../src/core/action.js';
-import type { Ms } from '../../../../src/core/base/time.js';
 import {
   buildClockReportForHeartbeat,
   CLOCK_RATE_DIFFERENCE_MAX,

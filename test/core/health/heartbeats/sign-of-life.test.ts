@@ -4,8 +4,8 @@
  */
 
 import { describe, expect, test } from 'vitest';
+import type { Ms } from '../../../../src/base/time.js';
 import type { Action } from '../../../../src/core/action.js';
-import type { Ms } from '../../../../src/core/base/time.js';
 import { isAliveWithoutHeartbeats } from '../../../../src/core/health/health.js';
 import { updateBlockedHeartbeatAlarm } from '../../../../src/core/health/heartbeats/sign-of-life.js';
 import { HeartbeatNetwork, type HeartbeatNode } from '../heartbeat-network.js';

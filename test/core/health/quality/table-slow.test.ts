@@ -1,9 +1,9 @@
 /** Tests the table of paths, and what the status, the matrix, the metrics and the notifications make of it. */
 
 import { expect, test } from 'vitest';
+import type { Cluster } from '../../../../src/base/cluster.js';
 import { LINK_METRICS } from '../../../../src/companion/metrics/link-metrics.js';
 import { currentConditions } from '../../../../src/companion/notify/conditions.js';
-import type { Cluster } from '../../../../src/config/cluster.js';
 import type { DaemonStatus } from '../../../../src/core/reporting/daemon-status.js';
 import type { NodeStatus } from '../../../../src/core/status.js';
 import { diagnose } from '../../../../src/render/diagnosis/diagnose.js';

@@ -1,13 +1,14 @@
 import { describe, expect, it } from 'vitest';
+import { PACKAGE_ROUTE_PROTOCOL } from '../../../../src/base/configured/routed.js';
+import type { Ms } from '../../../../src/base/time.js';
 import type { Action } from '../../../../src/core/action.js';
-import type { Ms } from '../../../../src/core/base/time.js';
 import { initialState } from '../../../../src/core/health/initial-state.js';
 import {
   isDefaultRouteLossReported,
   updateDefaultRouteAlarms,
 } from '../../../../src/core/health/routes/default-route.js';
 import { newPingTargetTracker } from '../../../../src/core/health/targets/target-path.js';
-import { type Route, PACKAGE_ROUTE_PROTOCOL } from '../../../../src/core/input.js';
+import type { Route } from '../../../../src/core/input.js';
 import { makeBenchCluster, recordHostObservation, makeTypicalKernel, makeBenchWorld } from '../../takeover/bench.js';
 
 /** Creates a node with IPv4 and IPv6 default routes through eth0, which are checked every second. */

@@ -4,8 +4,8 @@
  */
 
 import { describe, expect, test } from 'vitest';
-import type { Cluster } from '../../../../src/config/cluster.js';
-import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../../src/core/membership/leases/lease-duration.js';
+import type { Cluster } from '../../../../src/base/cluster.js';
+import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../../src/base/lease-duration.js';
 import * as member from '../../../../src/core/membership/membership.js';
 import { makeClusterState, STORAGE_IDS, MembershipBench, makeVersion, voter } from '../bench.js';
 

@@ -1,7 +1,7 @@
 /** Tests that two histories of the cluster state never share a term, and what happens if they do (rules P5, E12, E13). */
 
 import { describe, expect, test } from 'vitest';
-import { metricOfEpoch } from '../../../../src/core/configured/routed.js';
+import { metricOfEpoch } from '../../../../src/base/configured/routed.js';
 import * as member from '../../../../src/core/membership/membership.js';
 import { isAfterForce, type StateVersion } from '../../../../src/core/membership/replication/cluster-state.js';
 import { makeClusterState, makeVersion, MembershipBench, voter } from '../bench.js';

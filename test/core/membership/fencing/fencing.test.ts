@@ -1,7 +1,7 @@
 /** Tests fencing (rules C6c, C4): when a node is fenced, and which packages that releases. */
 
 import { describe, expect, test } from 'vitest';
-import type { FenceAgent } from '../../../../src/config/cluster.js';
+import type { FenceAgent } from '../../../../src/base/cluster.js';
 import type { Action } from '../../../../src/core/action.js';
 import type { AgentOutcome } from '../../../../src/core/input.js';
 import * as member from '../../../../src/core/membership/membership.js';

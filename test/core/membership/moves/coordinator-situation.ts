@@ -1,7 +1,7 @@
 /** Builds the state of the coordinator alpha from a row of a table, without the messages that would lead to it. */
 
 import assert from 'node:assert/strict';
-import type { Cluster, Package } from '../../../../src/config/cluster.js';
+import type { Cluster, Package } from '../../../../src/base/cluster.js';
 import { abandonRole } from '../../../../src/core/membership/elections/role.js';
 import type { FenceOperation } from '../../../../src/core/membership/fencing/fence-state.js';
 import type { Placement } from '../../../../src/core/membership/replication/cluster-state.js';

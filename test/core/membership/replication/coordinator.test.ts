@@ -1,9 +1,9 @@
 /** Tests the quorum, coordinator and lease holder rules (Q1 to Q3, C1 to C9, N1 to N8), with one test per rule. */
 
 import { describe, expect, test } from 'vitest';
+import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../../src/base/lease-duration.js';
+import { NEVER } from '../../../../src/base/time.js';
 import type { Action } from '../../../../src/core/action.js';
-import { NEVER } from '../../../../src/core/base/time.js';
-import { leaseMs, safeWaitForLeaseExpiryMs } from '../../../../src/core/membership/leases/lease-duration.js';
 import * as member from '../../../../src/core/membership/membership.js';
 import type { StateVersion } from '../../../../src/core/membership/replication/cluster-state.js';
 import { voterKey } from '../../../../src/core/membership/state.js';

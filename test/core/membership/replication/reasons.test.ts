@@ -1,7 +1,7 @@
 /** Tests that the cluster state records why each package is on its node, as far as space allows. */
 
 import { describe, expect, it } from 'vitest';
-import type { Cluster } from '../../../../src/config/cluster.js';
+import type { Cluster } from '../../../../src/base/cluster.js';
 import { clusterStateBytesMax } from '../../../../src/core/membership/replication/cluster-state-size.js';
 import {
   parseClusterState,

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { HealthCheck, Package } from '../../../../src/config/cluster.js';
+import type { HealthCheck, Package } from '../../../../src/base/cluster.js';
 import { effectivePriority } from '../../../../src/core/health/checks/priority.js';
 import { packagePrioritiesStatus } from '../../../../src/core/placement/candidates/priorities.js';
 import { whyPrioritiesUndoMove } from '../../../../src/core/placement/policies/failback.js';

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import type { Package } from '../../../../src/config/cluster.js';
+import type { Package } from '../../../../src/base/cluster.js';
 import type { RecentFailoverSeries } from '../../../../src/core/membership/replication/cluster-state.js';
 import { decidePlacements } from '../../../../src/core/placement/decision.js';
 import { trackFailoverCounts, withUpdatedFailoverCounts } from '../../../../src/core/placement/policies/damping.js';

@@ -1,7 +1,7 @@
 /** Tests when a group leaves a node for the sake of a dependent. The timers run as they do in the daemon. */
 
 import { describe, expect, test } from 'vitest';
-import type { Package } from '../../../../src/config/cluster.js';
+import type { Package } from '../../../../src/base/cluster.js';
 import { decidePlacements } from '../../../../src/core/placement/decision.js';
 import type { NodeSnapshot } from '../../../../src/core/placement/state.js';
 import { makePackage, makeSnapshot, placementChangesFor, PROGRAM, type SnapshotSetup } from '../snapshots.js';

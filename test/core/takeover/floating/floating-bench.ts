@@ -4,9 +4,10 @@
  * the model gate closes by itself when its lease ends.
  */
 
-import type { Cluster, Package } from '../../../../src/config/cluster.js';
+import type { Cluster, Package } from '../../../../src/base/cluster.js';
+import { formatIp } from '../../../../src/base/ip.js';
+import type { Ms } from '../../../../src/base/time.js';
 import type { Action, RunDirectoryRecord, KernelNetworkChange } from '../../../../src/core/action.js';
-import type { Ms } from '../../../../src/core/base/time.js';
 import type { LocalPackageState, NodeEnvironment } from '../../../../src/core/environment.js';
 import type { NicHealthVerdict } from '../../../../src/core/health/interfaces/nic-state.js';
 import type { GateOutcome, Input } from '../../../../src/core/input.js';
@@ -18,7 +19,6 @@ import { nextFloatingAddressWorkAt } from '../../../../src/core/takeover/floatin
 import { initializePackageJobs } from '../../../../src/core/takeover/floating/job.js';
 import { initialTakeoverState, type TakeoverState } from '../../../../src/core/takeover/state.js';
 import { nextTakeoverStepAt, runTakeoverStep } from '../../../../src/core/takeover/step.js';
-import { formatIp } from '../../../../src/core/wire/ip.js';
 import type { HeartbeatPart } from '../../../../src/core/wire/part.js';
 import { PACKAGE_DEFAULTS } from '../../../bare-cluster.js';
 import {

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
-import type { Package } from '../../../../src/config/cluster.js';
+import type { Package } from '../../../../src/base/cluster.js';
+import { PACKAGE_ROUTE_PROTOCOL } from '../../../../src/base/configured/routed.js';
 import { parseCluster } from '../../../../src/config/parse.js';
-import { PACKAGE_ROUTE_PROTOCOL, type Route } from '../../../../src/core/input.js';
+import type { Route } from '../../../../src/core/input.js';
 import { FloatingBench, packageWithAddresses } from './floating-bench.js';
 
 const PROTOCOL_BOOT = 3;

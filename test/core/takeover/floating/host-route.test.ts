@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { isHostRouteOfVirtualIp, metricOfEpoch } from '../../../../src/core/configured/routed.js';
+import { isHostRouteOfVirtualIp, metricOfEpoch } from '../../../../src/base/configured/routed.js';
 import { IFA_F_NOPREFIXROUTE } from '../../../../src/core/takeover/nic-config/identity.js';
 import { FLOATING_V4, FLOATING_V6, FloatingBench } from './floating-bench.js';
 

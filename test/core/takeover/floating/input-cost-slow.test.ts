@@ -8,9 +8,9 @@
 
 import { beforeAll, expect, test, vi } from 'vitest';
 import { parseFault } from '../../../../drivers/scenario/scenario.js';
+import { ipFamily } from '../../../../src/base/ip.js';
 import type * as NodeFile from '../../../../src/core/node.js';
 import { gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
-import { ipFamily } from '../../../../src/core/wire/ip.js';
 import { unsolicitedAdvertisement } from '../../../../src/core/wire/ndp.js';
 import { dualStackAddresses, takeoverNetwork } from '../../../bench/network.js';
 import { startLabAtOnce } from '../../../kit/simulator.js';

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { macvlanName } from '../../../../src/base/macvlan.js';
 import type { NicObservation } from '../../../../src/core/input.js';
 import type { HealthReason, NicHealth } from '../../../../src/core/status.js';
 import type { TakeoverContext } from '../../../../src/core/takeover/context.js';
 import { isMacUnusedOnOtherNics } from '../../../../src/core/takeover/mac/macvlan.js';
-import { macvlanName } from '../../../../src/core/wire/macvlan.js';
 import { FloatingBench, packageWithAddresses, FLOATING_V4 } from '../floating/floating-bench.js';
 
 const MAC = '02:00:5e:00:01:10';

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import type { Package } from '../../../../src/config/cluster.js';
+import type { Package } from '../../../../src/base/cluster.js';
 import { makeTypicalKernel, TakeoverBench } from '../bench.js';
 
 const GAP = { primary: 'eth0', standby: 'eth1', rule: 'iifname "eth0" drop' };

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { PACKAGE_ROUTE_PROTOCOL } from '../../../../src/base/configured/routed.js';
 import type { KernelNetworkChange } from '../../../../src/core/action.js';
-import { PACKAGE_ROUTE_PROTOCOL } from '../../../../src/core/input.js';
 import { TakeoverBench } from '../bench.js';
 
 const ALL = ['10.77.0.1', '10.77.0.5', 'fd77::1'];

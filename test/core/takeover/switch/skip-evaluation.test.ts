@@ -1,7 +1,7 @@
 /** Tests which inputs cause an evaluation of a network whose addresses are on a standby interface. */
 
 import { expect, test } from 'vitest';
-import type { NodeNet } from '../../../../src/config/cluster.js';
+import type { NodeNet } from '../../../../src/base/cluster.js';
 import type { NicHealthVerdict } from '../../../../src/core/health/interfaces/nic-state.js';
 import type { Input } from '../../../../src/core/input.js';
 import { canSkipNetEvaluation } from '../../../../src/core/takeover/switch/skip-evaluation.js';

@@ -2,7 +2,7 @@
 
 import { describe, expect, it } from 'vitest';
 import { SimulatorLab } from '../../../../drivers/simulator/lab.js';
-import type { Ms } from '../../../../src/core/base/time.js';
+import type { Ms } from '../../../../src/base/time.js';
 import { parseScenario } from '../../../../src/simulation/load.js';
 import type { ScenarioReport } from '../../../../src/simulation/report.js';
 import { runScenario } from '../../../../src/simulation/scenario-run.js';

@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { heartbeatAddresses } from '../../../../drivers/linux/sockets/heartbeat-sockets.js';
-import type { Cluster, ClusterNode } from '../../../../src/config/cluster.js';
+import type { Cluster, ClusterNode } from '../../../../src/base/cluster.js';
 import { createTempDirectory, removeDirectory } from '../../../kit/directory.js';
 import { asRoot, Namespace } from '../inside.js';
 import * as cases from '../inside/heartbeat-sockets.js';

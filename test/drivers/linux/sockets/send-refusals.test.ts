@@ -4,7 +4,7 @@ import {
   REFUSAL_PERSISTS_MS,
   SendRefusals,
 } from '../../../../drivers/linux/sockets/send-refusals.js';
-import { ipBytes } from '../../../../src/core/wire/ip.js';
+import { ipBytes } from '../../../../src/base/ip.js';
 
 const PEER = 'fd00::2';
 const PERSISTENT = ['refused', REFUSAL_PERSISTS_MS, 'refused'];

@@ -10,9 +10,9 @@ import { NUD } from '../../../../drivers/simulator/kernel/neighbours.js';
 import type { Nic } from '../../../../drivers/simulator/kernel/nic.js';
 import { Bridge } from '../../../../drivers/simulator/network/bridge.js';
 import { SimulationEnvironment } from '../../../../drivers/simulator/wire.js';
+import type { Ms } from '../../../../src/base/time.js';
 import { TIMING_PROFILES } from '../../../../src/config/timing.js';
 import type { KernelNetworkChange } from '../../../../src/core/action.js';
-import type { Ms } from '../../../../src/core/base/time.js';
 import type { Address, Input } from '../../../../src/core/input.js';
 import { gratuitousArpRequest } from '../../../../src/core/wire/arp.js';
 

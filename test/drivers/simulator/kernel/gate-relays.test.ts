@@ -8,7 +8,7 @@ import { addAddress } from '../../../../drivers/simulator/kernel/addresses.js';
 import { NUD } from '../../../../drivers/simulator/kernel/neighbours.js';
 import { Bridge } from '../../../../drivers/simulator/network/bridge.js';
 import { SimulationEnvironment } from '../../../../drivers/simulator/wire.js';
-import type { Ms } from '../../../../src/core/base/time.js';
+import type { Ms } from '../../../../src/base/time.js';
 import type { GateOutcome } from '../../../../src/core/input.js';
 import type { DrainAction, GateRelay } from '../../../../src/core/io/relay.js';
 

@@ -8,7 +8,7 @@ import type { Nic } from '../../../../drivers/simulator/kernel/nic.js';
 import { Bridge } from '../../../../drivers/simulator/network/bridge.js';
 import { AddressOwnerWatcher } from '../../../../drivers/simulator/watcher.js';
 import { SimulationEnvironment } from '../../../../drivers/simulator/wire.js';
-import type { Ms } from '../../../../src/core/base/time.js';
+import type { Ms } from '../../../../src/base/time.js';
 import type { GateOutcome } from '../../../../src/core/input.js';
 
 const FLOATING = '10.77.0.100';
