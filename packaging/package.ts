@@ -131,10 +131,10 @@ export function addManPages(tree: PackageTree, root: string, { date }: Release):
   for (const [name, page] of pages) tree.compress(`usr/share/man/man${name.at(-1)}/${name}`, page);
 }
 
-/** Adds the documentation with the same layout as in the repository, so that relative links keep working. */
+/** Adds the manual, without its internals, in the layout of the repository, so that relative links keep working. */
 export function addDocs(tree: PackageTree, root: string): void {
   const pages = ['README.md', 'SECURITY.md', ...listFilesRecursively(join(root, 'docs')).map((path) => `docs/${path}`)];
-  for (const path of pages.filter((it) => !/\.service$|^docs\/samples\//.test(it))) {
+  for (const path of pages.filter((it) => !/\.service$|^docs\/(?:samples|internals)\//.test(it))) {
     tree.copy(join(root, path), join(DOC, path));
   }
   for (const name of listFilesRecursively(join(root, 'docs/samples'))) {

@@ -306,9 +306,7 @@ describe('names and comments', () => {
   });
 
   test('every cited rule number exists in the docs, and no comment consists only of a rule number', () => {
-    const told = ['docs/reference/internals/membership.md', 'docs/reference/internals/invariants.md']
-      .map(textOf)
-      .join('');
+    const told = ['docs/internals/membership.md', 'docs/internals/invariants.md'].map(textOf).join('');
     const rules = new Set([...told.matchAll(/\*\*([A-Z]\d+)\*\*/g)].map((match) => match[1]!));
     expect(rules.size).toBeGreaterThan(50);
     const cited = /\b(?:[PQECNGSLRXK]\d{1,2}|V[1-3]|A[1-9])(?=[a-c]?\b)/g;

@@ -1,5 +1,5 @@
 /*
- * Declarations shared by the files of baton-keeper. docs/reference/internals/keeper.md describes its socket protocol,
+ * Declarations shared by the files of baton-keeper. docs/internals/keeper.md describes its socket protocol,
  * run records and `news` pipe.
  */
 #ifndef BATON_KEEPER_H

@@ -2,7 +2,7 @@
  * baton-keeper --launcher FOLDER: runs checks, notification commands and fence agents outside the sandbox of batond's unit.
  *
  * The first connection belongs to the process that started the launcher, and the launcher exits when that connection closes.
- * Every later connection runs one command, in a process of its own. docs/reference/internals/keeper.md describes the protocol.
+ * Every later connection runs one command, in a process of its own. docs/internals/keeper.md describes the protocol.
  */
 #include "keeper.h"
 #include <errno.h>

@@ -1,7 +1,7 @@
 /**
  * Stores one record per run as a file in the run directory, so that records, like programs, survive a batond restart
  * but not a reboot. batond writes the first line before it requests the run, and the keeper appends progress reports
- * (docs/reference/internals/keeper.md).
+ * (docs/internals/keeper.md).
  */
 
 import { appendFileSync, existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';

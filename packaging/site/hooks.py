@@ -8,6 +8,7 @@ from mkdocs.structure.files import File, Files
 
 ROOT = Path(__file__).resolve().parents[2]
 INDEX = 'docs/README.md'
+INTERNALS_INDEX = 'docs/internals/README.md'
 SECTIONS = {
     'docs/guide': 'Guide',
     'docs/deploying': 'Concepts and deployment',
@@ -15,7 +16,7 @@ SECTIONS = {
     'docs/recipes': 'Recipes',
     'docs/operating': 'Operating',
     'docs/reference': 'Reference',
-    'docs/reference/internals': 'Internals',
+    'docs/internals': 'Internals',
 }
 PROJECT_PAGES = ['CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md', 'src/README.md', 'test/README.md']
 
@@ -35,7 +36,7 @@ def github_anchor(heading, separator):
 
 def on_config(config):
     """Makes the menu from the manual's index, so that a new page has to be listed only there."""
-    listed = linked_paths(INDEX)
+    listed = [*linked_paths(INDEX), *linked_paths(INTERNALS_INDEX)]
     sections = [
         {title: [path for path in listed if posixpath.dirname(path) == folder]} for folder, title in SECTIONS.items()
     ]

@@ -60,8 +60,10 @@ test('every documentation page that the source code mentions exists, including i
   expect(broken.join('\n')).toBe('');
 });
 
-test('docs/README.md lists every page of the manual', () => {
-  const listed = localLinks(readPage('docs/README.md')).map(({ path }) => path);
+test('an index lists every page of the manual and of the internals', () => {
+  const listed = ['docs/README.md', 'docs/internals/README.md']
+    .flatMap((index) => localLinks(readPage(index)))
+    .map(({ path }) => path);
   const paths = manualPages().map(({ path }) => path);
   expect(paths.filter((path) => /^docs\/(?!README)/.test(path) && !listed.includes(path))).toEqual([]);
 });

@@ -1,5 +1,5 @@
 /*
- * A Spin model of the voting rules in docs/reference/internals/membership.md, which also says what the model omits.
+ * A Spin model of the voting rules in docs/internals/membership.md, which also says what the model omits.
  * It has three voters and one package. Each alternative of the loop at the end is one atomic step, and Spin tries every
  * order of the steps. A partition or a dead node needs no step of its own, because no voter ever has to take a step.
  *

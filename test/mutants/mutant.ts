@@ -3,7 +3,7 @@
  * disk.
  */
 
-/** The name of an invariant in docs/reference/internals/invariants.md. */
+/** The name of an invariant in docs/internals/invariants.md. */
 export type InvariantName = `S${number}` | `L${number}`;
 
 export interface SourceEdit {

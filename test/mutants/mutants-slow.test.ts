@@ -19,7 +19,7 @@ import { runExplorerProcess, type ExplorerProcessResult } from './trial.js';
 
 /** In CI, the explorer gets only the time that the kernel suite leaves. */
 const WITHIN_MS = 540_000;
-const INVARIANTS_PAGE = await readFile(join(REPO_ROOT, 'docs/reference/internals/invariants.md'), 'utf8');
+const INVARIANTS_PAGE = await readFile(join(REPO_ROOT, 'docs/internals/invariants.md'), 'utf8');
 const INVARIANTS = [...INVARIANTS_PAGE.matchAll(/^\| \*\*([SL]\d+)\*\* \|/gm)].map(([, name]) => name!);
 
 /** CI runs these bugs, which have short seeds and break different mechanisms. The release tier runs the others. */

@@ -1,4 +1,4 @@
-/** `npm run test:soak`: injects random faults into two Debian servers that run baton with its defaults. See docs/reference/internals/soak-test.md. */
+/** `npm run test:soak`: injects random faults into two Debian servers that run baton with its defaults. See docs/internals/soak-test.md. */
 
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

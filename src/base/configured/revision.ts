@@ -1,6 +1,6 @@
 /**
  * Defines the plain-data types for changing the configuration file while the cluster runs (rules F1 to F15 of
- * docs/reference/internals/membership.md).
+ * docs/internals/membership.md).
  */
 
 import type { Ms } from '../time.js';

@@ -1,6 +1,6 @@
 /**
  * The entry point of the reconfig stage, which switches the configuration file while the cluster runs (rules F1 to F15 of
- * docs/reference/internals/membership.md).
+ * docs/internals/membership.md).
  *
  *   operator ─▶ request ─▶ validation ──check, want, chunk──▶ every node reads the text
  *                   └─propose─▶ coordinator: proposal ─▶ cluster state ─▶ probation

@@ -30,7 +30,7 @@ import { SIMULATOR_FLAGS } from '../../simulator-flags.js';
 
 const RECORDING_TIMEOUT_MS = 3_600_000;
 
-/** The violations that a replay reports wrongly. See "Invariants in a replay" in docs/reference/internals/invariants.md. */
+/** The violations that a replay reports wrongly. See "Invariants in a replay" in docs/internals/invariants.md. */
 const KNOWN_FALSE_VIOLATIONS: Record<string, string> = { 'route-replaced-before-primary-returns': 'S7' };
 
 function countEvents(path: string): number {

@@ -1,6 +1,6 @@
 /**
  * The evidence about a NIC with carrier, collected over a whole measurement window. The NIC's health is decided from it
- * by the first matching row of the table in docs/reference/internals/decisions.md. A missing NIC, admin down and
+ * by the first matching row of the table in docs/internals/decisions.md. A missing NIC, admin down and
  * carrier loss are handled immediately in `link.ts`. A ping target is `unreachable` only if it answers another NIC but
  * not this one, so a dead router blames no NIC.
  */
