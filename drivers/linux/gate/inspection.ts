@@ -25,7 +25,7 @@ import {
 } from '../netlink/nftables.js';
 import type { GateConfigLists } from './hook-rules.js';
 import { belongsToPacketRules } from './packet-rules.js';
-import { LEASE_ETHERTYPES, LEASE_SET } from './rule-parts.js';
+import { FORMER_LEASE_SET, LEASE_ETHERTYPES, LEASE_SET } from './rule-parts.js';
 import {
   ARP_GATE_TABLE,
   INET_GATE_TABLE,
@@ -33,10 +33,9 @@ import {
   nftSetsForGateList,
   GATE_TABLES,
   chainsOf,
-  OBSOLETE_SETS,
   type GateTable,
   type GateListName,
-  type GateTableRepairs,
+  type GateTableContents,
   addressFromSetKey,
 } from './rules.js';
 
@@ -45,7 +44,7 @@ export interface GateInspection {
    * The tables that exist. `lacks` lists the missing sets and chains, and is null if the table has an unexpected or
    * altered one.
    */
-  tables: { table: GateTable; flags: number; lacks: GateTableRepairs | null }[];
+  tables: { table: GateTable; flags: number; lacks: GateTableContents | null }[];
   /** Descriptions of the differences, or an empty list if there are none. The elements of the sets are not compared. */
   wrong: string[];
 }
@@ -107,29 +106,26 @@ async function differences(
   session: Dumping,
   table: GateTable,
   lists: GateConfigLists,
-): Promise<{ lacks: GateTableRepairs | null; words: string[] }> {
+): Promise<{ lacks: GateTableContents | null; words: string[] }> {
   const name = `${table.family} ${table.name}`;
   const wantedChains = chainsOf(table, lists);
   const whileCounting = chainsOf(table, lists, true);
   // The rules that count clients may be present or not. They see only packets that the gate has admitted.
-  // So may those that renew the lease, whose effect each renewal verifies. The kernel gives the set that they update a size.
+  // So may those that renew the lease, whose effect each renewal verifies.
   const isOfGate = (item: { name: string }): boolean =>
     !belongsToPacketRules(item) && (table !== INET_GATE_TABLE || !belongsToClientRules(item));
   const sets = (await dumpSets(session, table)).filter(isOfGate);
-  for (const set of sets) if (set.name === LEASE_SET.name) delete set.size;
   const chains = (await dumpChains(session, table)).filter(isOfGate);
   const rules = await session.dump(NFT_MSG_GETRULE, encodeRuleDump(table), (payload) =>
     decodeRule(payload, table, (chain) => isOfGate({ name: chain })),
   );
-  const obsoleteSets = sets.map((set) => set.name).filter((set) => OBSOLETE_SETS.includes(set));
-  const currentSets = sets.filter((set) => !obsoleteSets.includes(set.name));
-  const missingSets = findMissing(table.sets, currentSets, (set) => set);
+  const missingSets = findMissing(table.sets, sets, (set) => set);
   const missingChains = findMissing(wantedChains, chains, (chain) => ({
     name: chain.name,
     form: chainSignature(chain),
   }));
   const words: string[] = [];
-  if (missingSets?.length !== 0 || obsoleteSets.length > 0) words.push(`the sets of table ${name} were changed`);
+  if (missingSets?.length !== 0) words.push(`the sets of table ${name} were changed`);
   if (missingChains?.length !== 0) words.push(`the chains of table ${name} were changed`);
   for (const [i, chain] of wantedChains.entries()) {
     const found = rules.filter((rule) => rule.chain === chain.name).map((rule) => rule.expressions);
@@ -137,7 +133,7 @@ async function differences(
       words.push(`the rules of chain ${name} ${chain.name} were changed`);
     }
   }
-  return { lacks: missingSets && missingChains && { sets: missingSets, chains: missingChains, obsoleteSets }, words };
+  return { lacks: missingSets && missingChains && { sets: missingSets, chains: missingChains }, words };
 }
 
 /** Returns the items of `wanted` that were not found, or null if anything unexpected was found. */
@@ -176,11 +172,14 @@ export async function gateListMatchesKernelSets(
   return true;
 }
 
-/** The tables of an earlier version lack some sets. */
-async function readerOfExistingSets(session: Dumping): Promise<(...sets: string[]) => Promise<DumpedSetElement[]>> {
-  const existingSets = await dumpSets(session, INET_GATE_TABLE);
+/** A table that was changed, or that another version created, can lack some sets. */
+async function readerOfExistingSets(
+  session: Dumping,
+  table: NftTable = INET_GATE_TABLE,
+): Promise<(...sets: string[]) => Promise<DumpedSetElement[]>> {
+  const existingSets = await dumpSets(session, table);
   return (...sets) =>
-    dumpSetElements(session, INET_GATE_TABLE, ...sets.filter((set) => existingSets.some(({ name }) => name === set)));
+    dumpSetElements(session, table, ...sets.filter((set) => existingSets.some(({ name }) => name === set)));
 }
 
 /**
@@ -205,9 +204,10 @@ export async function readGateLists(session: Dumping): Promise<GateConfigLists> 
 export async function readGateLease(session: Dumping): Promise<{ held: string[]; leftMs: Ms }> {
   const elementsIn = await readerOfExistingSets(session);
   const held = await elementsIn('held4', 'held6', 'held_link');
+  const elementsInArpTable = await readerOfExistingSets(session, ARP_GATE_TABLE);
   const leases = [
-    ...(await dumpSetElements(session, INET_GATE_TABLE, 'lease')),
-    ...(await dumpSetElements(session, ARP_GATE_TABLE, 'lease')),
+    ...(await elementsIn(LEASE_SET.name, FORMER_LEASE_SET)),
+    ...(await elementsInArpTable(LEASE_SET.name, FORMER_LEASE_SET)),
   ];
   const left = leases.filter(({ key }) => Object.values(LEASE_ETHERTYPES).some((protocol) => protocol.equals(key)));
   return {

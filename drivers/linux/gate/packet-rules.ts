@@ -1,6 +1,6 @@
 /**
  * Defines the rules and the frames with which batond extends the lease without a transaction (rule G9). Each table that
- * has a `lease` set gets the chain `renew`, which sees the frames that batond sends on `lo`: an ARP frame for the ARP
+ * has a `lease_timer` set gets the chain `renew`, which sees the frames that batond sends on `lo`: an ARP frame for the ARP
  * table, and an IPv4 frame for the others. A frame has a step, a key and the previous key:
  *
  *   arm   if the key is new and the previous key is in `renew_keys`, add the key to `renew_keys` and `renew_token`

@@ -34,7 +34,7 @@ export function changeRelayTable(table: NftTable, before: RelayTableContents, af
     ...[...after.sets.values()].flatMap(({ set, keys }, i) => {
       const old = before.sets.get(set.name);
       if (old !== undefined && Buffer.concat(old.keys).equals(Buffer.concat(keys))) return [];
-      // The ID 1 belongs to the `lease` set.
+      // The ID 1 belongs to the `lease_timer` set.
       const start = old === undefined ? newSet(table, set, i + 2) : flushSet(table, set.name);
       return [start, ...addElements(table, set.name, elements(keys))];
     }),

@@ -9,7 +9,7 @@ import { randomBytes } from '../native/crypto.js';
 import { encodeNftBatch, type NftBatch } from '../netlink/batch.js';
 import { addElements, deleteElements, flushSet, type NftMessage, type NftSetElement } from '../netlink/nftables.js';
 import { RELAY_TABLE } from './relay-rules.js';
-import { LEASE_ETHERTYPES } from './rule-parts.js';
+import { LEASE_ETHERTYPES, LEASE_SET } from './rule-parts.js';
 import { addToGateList, ARP_GATE_TABLE, flushGateList, INET_GATE_TABLE, GATE_TOKEN_KEY_BYTES } from './rules.js';
 
 /**
@@ -22,11 +22,14 @@ type LeaseTimes = Record<'timeoutMs' | 'leftMs', Ms>;
 const KEY_MARK = Buffer.from('b1e55edc0ffe', 'hex');
 const TIME_MARKS: LeaseTimes = { timeoutMs: 0x0001_6b5a_1c3d_2e4f, leftMs: 0x0001_6b5a_1c3d_2e50 };
 
-const flushLeases = (): NftMessage[] => [flushSet(ARP_GATE_TABLE, 'lease'), flushSet(INET_GATE_TABLE, 'lease')];
+const flushLeases = (): NftMessage[] => [
+  flushSet(ARP_GATE_TABLE, LEASE_SET.name),
+  flushSet(INET_GATE_TABLE, LEASE_SET.name),
+];
 
 /** What a lease write does for the relayed moves. The batch is encoded again whenever this is a different object. */
 export interface RelayMessages {
-  /** The messages that create the relay table and its `lease` set. */
+  /** The messages that create the relay table and its `lease_timer` set. */
   create: readonly NftMessage[];
   /** Whether the relay table exists after the write, so that its lease is renewed too. */
   hasLease: boolean;
@@ -43,8 +46,8 @@ const ipLease = (times: Partial<LeaseTimes>): NftSetElement[] => [{ key: LEASE_E
 
 export function addLeases(times: Partial<LeaseTimes>): NftMessage[] {
   return [
-    ...addElements(ARP_GATE_TABLE, 'lease', [{ key: LEASE_ETHERTYPES.arp, ...times }]),
-    ...addElements(INET_GATE_TABLE, 'lease', ipLease(times)),
+    ...addElements(ARP_GATE_TABLE, LEASE_SET.name, [{ key: LEASE_ETHERTYPES.arp, ...times }]),
+    ...addElements(INET_GATE_TABLE, LEASE_SET.name, ipLease(times)),
   ];
 }
 
@@ -55,7 +58,7 @@ export function addLeases(times: Partial<LeaseTimes>): NftMessage[] {
 export const closeGateBatch = (): NftBatch => encodeNftBatch([...flushLeases(), ...flushGateList('held')]);
 /** Returns the transaction that blocks all virtual IPs immediately by removing the lease. */
 export const expireLeaseBatch = (hasRelayTable: boolean): NftBatch =>
-  encodeNftBatch([...flushLeases(), ...(hasRelayTable ? [flushSet(RELAY_TABLE, 'lease')] : [])]);
+  encodeNftBatch([...flushLeases(), ...(hasRelayTable ? [flushSet(RELAY_TABLE, LEASE_SET.name)] : [])]);
 
 /** The number of messages at the start of a lease write that consume the token and renew the permanent tables. */
 export const RENEWAL_MESSAGES = 5;
@@ -106,7 +109,9 @@ export class LeaseRenewalBatches {
       ...flushLeases(),
       ...addLeases(TIME_MARKS),
       ...create,
-      ...(hasLease ? [flushSet(RELAY_TABLE, 'lease'), ...addElements(RELAY_TABLE, 'lease', ipLease(TIME_MARKS))] : []),
+      ...(hasLease
+        ? [flushSet(RELAY_TABLE, LEASE_SET.name), ...addElements(RELAY_TABLE, LEASE_SET.name, ipLease(TIME_MARKS))]
+        : []),
     ];
   }
 

@@ -31,9 +31,8 @@ export async function createClosedGate(config: string, node?: string, stateDir?:
     const { renewLateMaxMs } = cluster.timing;
     const keeper = new GateTableWriter({ ...gateScope(cluster, nodes), ungated, renewLateMaxMs });
     try {
-      const exists = (await keeper.check()) === null;
-      await (exists ? keeper.clearTableFlags() : keeper.establish());
-      if (exists) return `The gate for ${count} already exists.`;
+      if ((await keeper.check()) === null) return `The gate for ${count} already exists.`;
+      await keeper.establish();
       return `The gate for ${count} (a set of nftables rules) was created, and blocks traffic until this node holds a lease.`;
     } finally {
       keeper.close();

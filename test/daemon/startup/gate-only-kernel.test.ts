@@ -3,11 +3,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { NFT_TABLE_F_OWNER, NFT_TABLE_F_PERSIST } from '../../../drivers/linux/netlink/nftables.js';
 import { asRoot, isKernelBefore, Namespace } from '../../drivers/linux/inside.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 const MODULE = new URL('../../../src/daemon/startup/gate-only.ts', import.meta.url);
-const OWNER = new URL('../../drivers/linux/inside/owned-gate.ts', import.meta.url);
+const FORMER = new URL('../../drivers/linux/inside/former-gate.ts', import.meta.url);
 const TIMEOUT_MS = 60_000;
 
 const FILE = `cluster: shop
@@ -69,8 +70,15 @@ describe.skipIf(!asRoot)('the gate before any daemon (needs root)', () => {
     'a ruleset that is saved after --gate-only loads again (batond 0.12.0 owned the gate before: %s)',
     { timeout: TIMEOUT_MS },
     async (wasOwned) => {
-      if (wasOwned) await ns.call(OWNER, 'leaveOwnedGate', ['10.77.0.100', 'fd77::100'], 0);
-      expect(await makeGate('alpha')).toContain(wasOwned ? 'already exists' : 'was created');
+      if (wasOwned)
+        await ns.call(
+          FORMER,
+          'leaveFormerGate',
+          ['10.77.0.100', 'fd77::100'],
+          0,
+          NFT_TABLE_F_OWNER | NFT_TABLE_F_PERSIST,
+        );
+      expect(await makeGate('alpha')).toContain('was created');
       ns.run('nft', `flush ruleset\n${ns.run('nft', 'list', 'ruleset')}`);
       expect(await makeGate('alpha')).toContain('was created');
     },

@@ -305,7 +305,7 @@ describe.skipIf(!asRoot)('the counting of clients', { timeout: TIMEOUT_MS }, () 
     watcher.send({ kind: 'watch-clients', addresses: [], ports: [], ignored: [], isOff: true });
     await nextInput(false);
     expect(node.run('nft', 'list ruleset')).not.toContain('clients_');
-    expect(node.run('nft', 'list set inet baton lease')).toContain('expires');
+    expect(node.run('nft', 'list set inet baton lease_timer')).toContain('expires');
     watcher.send(SETTING.watch);
     await nextInput(true);
     expect(node.run('nft', 'list ruleset')).toContain('clients_');

@@ -406,7 +406,7 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
     await writer.end();
     nft(a, 'flush ruleset');
     expect(errorOutput(() => nft(a, saved))).toBe('');
-    expect(nft(a, 'list set inet baton lease')).toContain('expires');
+    expect(nft(a, 'list set inet baton lease_timer')).toContain('expires');
     addAddresses();
     expect(BOTH.map((address) => answers(address))).toEqual([false, false]);
     expect(b.ip('neigh show')).not.toMatch(/200 .*lladdr/);
@@ -428,6 +428,18 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
       expect(BOTH.map((address) => answers(address))).toEqual([true, true]);
     },
   );
+
+  it('a saved ruleset loads if the gate is restored after nft(8) has found the ruleset empty', async () => {
+    const writer = await startWriter({ leaseMs: 60_000 });
+    await expect.poll(() => nft(a, 'list ruleset'), { timeout: 10_000 }).toContain('chain renew');
+    await write(writer, BOTH, 60_000);
+    // nft(8) derives the flags of a set from the rules unless the set exists. Another namespace shows what it then sends.
+    nft(b, nft(a, 'list ruleset'));
+    const sentAfterFlush = nft(b, 'list ruleset');
+    nft(b, 'flush ruleset');
+    expect(sentAfterFlush).toContain('chain renew');
+    expect(errorOutput(() => nft(a, sentAfterFlush))).toBe('');
+  });
 
   it("the load of 40,000 networks has no listener, and is distinguished from the gate's own transactions", async () => {
     addAddresses();
@@ -556,14 +568,13 @@ describe.skipIf(!asRoot)('the nftables gate on the running kernel (needs root)',
     expect(await third.next(is('inspected'))).toMatchObject({ wrong: [], held: [], leftMs: 0 });
   });
 
-  it('N7: a gate left by an earlier version, with other sets and different rules, is upgraded and stays open', async () => {
+  it('N7: a gate that lacks sets and chains is completed, and stays open', async () => {
     addAddresses();
     const first = await startWriter();
     await write(first, [V4], 60_000);
     await first.end();
     nft(a, 'delete chain inet baton through; flush table inet baton; delete set inet baton passing4');
     nft(a, 'delete chain inet baton relay_in; delete chain inet baton relay_out; delete set inet baton opened4');
-    nft(a, 'add set inet baton held6raw { typeof @th,64,128; }');
     const second = await startWriter();
     second.send({ ask: 'inspect' });
     expect(await second.next(is('inspected'))).toMatchObject({ wrong: [], held: [V4] });

@@ -62,7 +62,7 @@ async function write(forMs: number | null, more: { held?: string[]; relays?: Gat
 /** Returns the remaining seconds of the lease in each table, as nft(8) lists them. */
 function leasesLeftS(families = ['arp', 'inet']): number[] {
   return families.map((family) => {
-    const [, left = ''] = /expires (\w+)/.exec(nft(`list set ${family} baton lease`)) ?? [];
+    const [, left = ''] = /expires (\w+)/.exec(nft(`list set ${family} baton lease_timer`)) ?? [];
     const parts = [...left.matchAll(/(\d+)(ms|[dhms])/g)];
     return parts.reduce((sum, [, count, unit]) => sum + Number(count) * UNIT_MS[unit as 'ms'], 0) / 1000;
   });
@@ -276,7 +276,9 @@ describe.skipIf(!asRoot)('G9: renewing the lease with packets (needs root)', { t
     await write(100_000);
     await write(200_000);
     const saved = nft('list ruleset');
-    expect(saved).toContain('ip daddr @renew_token meta protocol @lease update @lease { meta protocol timeout');
+    expect(saved).toContain(
+      'ip daddr @renew_token meta protocol @lease_timer update @lease_timer { meta protocol timeout',
+    );
     await writer.end();
     nft('flush ruleset');
     nft(saved);

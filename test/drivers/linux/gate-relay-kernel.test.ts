@@ -325,7 +325,7 @@ describe.skipIf(!asRoot)('relayed moves on the running kernel (needs root)', { t
         const saved = node.ns.run('env', ...oldNft, 'list', 'ruleset');
         // Unlike 1.0.2, this version does not know the owner flag and the egress hook.
         node.nft(`flush ruleset\n${saved.replace(/^\tflags.*/gm, '').replaceAll('hook unknown', 'hook egress')}`);
-        expect(node.nft('list set netdev baton lease')).toContain('expires');
+        expect(node.nft('list set netdev baton lease_timer')).toContain('expires');
       }
       for (const node of [a, b]) {
         client.sendTo(node);

@@ -56,11 +56,11 @@ describe("the rules at the gate's hooks", () => {
       hookChains({ floating, nic: [], probe })
         .flatMap(({ name, rules }) => (name === 'out' ? rules.flat() : []))
         .flatMap((step) => (step.do === 'lookup' ? step.set : step.do === 'jump' ? step.chain : []));
-    expect(setsFor(['10.0.0.1'], [])).toEqual(['held4', 'lease', 'floating4', 'out4', 'lease']);
+    expect(setsFor(['10.0.0.1'], [])).toEqual(['held4', 'lease_timer', 'floating4', 'out4', 'lease_timer']);
     expect(setsFor(['fd00::1'], ['62000'])).toEqual([
-      ...['target6', 'served', 'lease'],
-      ...['held6', 'lease'],
-      ...['floating6', 'out6', 'lease', 'probe', 'lease'],
+      ...['target6', 'served', 'lease_timer'],
+      ...['held6', 'lease_timer'],
+      ...['floating6', 'out6', 'lease_timer', 'probe', 'lease_timer'],
     ]);
   });
 
@@ -75,17 +75,17 @@ describe("the rules at the gate's hooks", () => {
       const chains = hookChains({ floating: ['10.0.0.1', 'fd00::1'], nic: [], probe: [] }, isCounting);
       const admit = (chain: string): string => (isCounting ? `clients_${chain}` : 'accept');
       expect(Object.fromEntries(chains.map(({ name, rules }) => [name, rules.map(summarize)]))).toEqual({
-        in: [4, 6].flatMap((v) => [`held${v} lease: ${admit(`in${v}`)}`, `floating${v}: in${v}`]),
+        in: [4, 6].flatMap((v) => [`held${v} lease_timer: ${admit(`in${v}`)}`, `floating${v}: in${v}`]),
         local: [4, 6].map((v) => `floating${v}: local${v}`),
         through: [4, 6].map((v) => `floating${v}: through${v}`),
         out: [
           ': target6',
-          ...[4, 6].flatMap((v) => [`held${v} lease: accept`, `floating${v}: out${v}`]),
-          '!lease: drop',
+          ...[4, 6].flatMap((v) => [`held${v} lease_timer: accept`, `floating${v}: out${v}`]),
+          '!lease_timer: drop',
         ],
         post: [4, 6].flatMap((v) => [
           `floating${v}: set-meta`,
-          `held${v} lease: ${admit(`out${v}`)}`,
+          `held${v} lease_timer: ${admit(`out${v}`)}`,
           `floating${v}: post${v}`,
           ...(isCounting ? [`floating${v}: clients_out${v}`] : []),
         ]),

@@ -128,10 +128,13 @@ describe('nftables transactions', () => {
           const lookups = rule.flatMap((each) => (each.do === 'lookup' ? `${each.not ? '!' : ''}${each.set}` : []));
           return `${lookups.join(' ')}: ${rule.at(-1)!.do}`;
         });
-    expect(lookupsIn(ARP_GATE_TABLE, 'out')).toEqual(['!held4 floating4: drop', '!lease floating4: drop']);
-    expect(lookupsIn(INET_GATE_TABLE, 'target6')).toEqual(['!held6 floating6: drop', '!lease floating6: drop']);
+    expect(lookupsIn(ARP_GATE_TABLE, 'out')).toEqual(['!held4 floating4: drop', '!lease_timer floating4: drop']);
+    expect(lookupsIn(INET_GATE_TABLE, 'target6')).toEqual(['!held6 floating6: drop', '!lease_timer floating6: drop']);
     for (const v of [4, 6]) {
-      const guard = (more = ''): string[] => [`!held${v} !real${v}${more}: jump`, `!lease !real${v}${more}: drop`];
+      const guard = (more = ''): string[] => [
+        `!held${v} !real${v}${more}: jump`,
+        `!lease_timer !real${v}${more}: drop`,
+      ];
       expect(['in', 'local', 'through', 'out', 'post'].map((name) => lookupsIn(INET_GATE_TABLE, name + v))).toEqual([
         [...guard(), ...guard()],
         guard(),

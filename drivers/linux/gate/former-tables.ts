@@ -1,6 +1,6 @@
 /**
- * Takes over the tables that batond 0.12.0 leaves on Linux 6.9 or later. They have the flag PERSIST, with which nft lists
- * a table in a form that it cannot load, so a saved firewall would fail. The kernel cannot clear that flag, so one
+ * Takes over the tables that batond 0.12.0 leaves, from which a saved firewall would not load reliably. Their lease is in
+ * a set that is not dynamic, and on Linux 6.9 or later they have the flag PERSIST. The kernel can change neither, so one
  * transaction deletes the tables and creates them again, with the same addresses and lease.
  */
 
@@ -10,17 +10,28 @@ import { encodeNftBatch, NftTransactionError } from '../netlink/batch.js';
 import type { NftablesSession } from '../netlink/nftables-session.js';
 import { addElements, deleteElements, deleteTable, type NftMessage } from '../netlink/nftables.js';
 import type { GateConfigLists } from './hook-rules.js';
-import { dumpSetElements, readGateLease, tableExists } from './inspection.js';
+import { dumpSetElements, dumpSets, readGateLease, tableExists } from './inspection.js';
 import { RELAY_TABLE } from './relay-rules.js';
 import { addLeases } from './renewal.js';
+import { FORMER_LEASE_SET, LEASE_SET } from './rule-parts.js';
 import { createGateTables, GATE_TABLES, GATE_TOKEN_KEY_BYTES, INET_GATE_TABLE } from './rules.js';
 
 /** The sets whose elements neither come from the configuration nor expire. */
 const COPIED_SETS: readonly string[] = ['held4', 'held6', 'held_link', 'real4', 'real6', 'served'];
 const FIRST_TOKEN_MS: Ms = 20;
 
+/** Returns whether both tables have all the sets of batond 0.12.0, and have no newer lease. Throws `NetlinkError`. */
+export async function hasFormerGateTables(session: NftablesSession): Promise<boolean> {
+  for (const table of GATE_TABLES) {
+    const found = (await dumpSets(session, table)).map(({ name }) => name);
+    const expected = table.sets.map((set) => (set === LEASE_SET ? FORMER_LEASE_SET : set.name));
+    if (found.includes(LEASE_SET.name) || !expected.every((name) => found.includes(name))) return false;
+  }
+  return true;
+}
+
 /**
- * Replaces the tables with copies that have no flags and no relays. A token keeps a pause from extending the lease
+ * Replaces the tables with copies in the current form, without relays. A token keeps a pause from extending the lease
  * (rules G2 to G4). The lease loses the token's lifetime twice: once for that pause, and once for the time in which the
  * kernel creates the tables. Throws `NetlinkError`.
  */
