@@ -240,8 +240,8 @@ packages:
     #   `nodes`. `min-package-node` chooses the eligible node that runs the fewest packages. With `manual`, only an
     #   operator moves the package. With `never`, the package runs only on its first node. Default: `configured-node`.
     failover: configured-node
-    # failback: Whether the package returns automatically to its preferred node after that node has recovered.
-    #   Default: `manual`.
+    # failback: Whether the package returns automatically to its preferred node after that node has recovered. A
+    #   package with a leader check never does, and one that copies files must not. Default: `manual`.
     failback: automatic
     # failbackDelay: How long the preferred node must have been fit, without interruption, before an automatic
     #   failback. It never delays a failover. Default: five times `nodeTimeout`.
@@ -338,34 +338,6 @@ packages:
         #   `MASTER`, `BACKUP`, `FAULT` or `STOP` and the node's priority, as keepalived does for a `notify` script.
         #   Default: nothing is appended.
         keepalivedArguments: [INSTANCE, VI_1]
-    # copy: Directories that baton copies from the active node to the package's other nodes, using rsync over SSH. See
-    #   docs/configuring/replication.md.
-    copy:
-      # path: The directory to copy.
-      - path: /srv/www
-        # include: Copy only these paths, which are relative to `path`. Default: the whole directory.
-        include: [htdocs, 'sites/*/uploads']
-        # exclude: Files that match these rsync patterns are never copied.
-        exclude: ['*.log', cache/]
-        # delete: Whether to delete files on the other nodes that do not exist on the active node. Default: `false`.
-        delete: false
-        # does: With `copy`, each scheduled run copies the files. With `compare`, it only reports differences.
-        #   Default: `copy`.
-        does: copy
-        # every: The interval between runs. Default: `5m`, unless `at` is set.
-        every: 5m
-        # at: Times of day at which to run, in local time.
-        at: ['02:30']
-        # when: A command that must exit with 0 before anything is copied.
-        when: [/usr/bin/test, '!', -e, /srv/www/deploying]
-        # ssh: The SSH command and options with which baton logs in to the other nodes as root. Default: `/usr/bin/ssh`.
-        ssh: [/usr/bin/ssh, -i, /etc/baton/copy.key]
-        # net: Connect to the other nodes at their addresses on this network. Default: connect to their node names.
-        net: public
-        # bandwidth: The maximum transfer rate. Default: no limit.
-        bandwidth: 20M
-        # timeout: The time limit for copying to each node, at most 168h. Default: `1h`.
-        timeout: 1h
     # exclusive: Whether the package's programs would cause damage if they ran on two nodes at once. An exclusive
     #   package fails over only after the old node is known to have stopped it. A package with programs must set this
     #   key, unless it has storage. See docs/configuring/storage.md. Default: `true` if the package has an OCF storage
@@ -480,6 +452,34 @@ packages:
     # givesWay: Whether baton may stop this package, if it cannot move, to make room for a package with a higher
     #   `priority`. Default: `false`.
     givesWay: true
+    # copy: Directories that baton copies from the active node to the package's other nodes, using rsync over SSH. See
+    #   docs/configuring/replication.md.
+    copy:
+      # path: The directory to copy.
+      - path: /srv/www
+        # include: Copy only these paths, which are relative to `path`. Default: the whole directory.
+        include: [htdocs, 'sites/*/uploads']
+        # exclude: Files that match these rsync patterns are never copied.
+        exclude: ['*.log', cache/]
+        # delete: Whether to delete files on the other nodes that do not exist on the active node. Default: `false`.
+        delete: false
+        # does: With `copy`, each scheduled run copies the files. With `compare`, it only reports differences.
+        #   Default: `copy`.
+        does: copy
+        # every: The interval between runs. Default: `5m`, unless `at` is set.
+        every: 5m
+        # at: Times of day at which to run, in local time.
+        at: ['02:30']
+        # when: A command that must exit with 0 before anything is copied.
+        when: [/usr/bin/test, '!', -e, /srv/www/deploying]
+        # ssh: The SSH command and options with which baton logs in to the other nodes as root. Default: `/usr/bin/ssh`.
+        ssh: [/usr/bin/ssh, -i, /etc/baton/copy.key]
+        # net: Connect to the other nodes at their addresses on this network. Default: connect to their node names.
+        net: public
+        # bandwidth: The maximum transfer rate. Default: no limit.
+        bandwidth: 20M
+        # timeout: The time limit for copying to each node, at most 168h. Default: `1h`.
+        timeout: 1h
     resources:
       - { address: 10.77.0.101/24, net: public }
   proxy:

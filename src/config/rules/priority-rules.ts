@@ -1,4 +1,4 @@
-/** Checks `nodePriorities`, the weights of health checks, and `failbackDelay`. */
+/** Checks `nodePriorities`, the weights of health checks, and the keys of failback. */
 
 import type { Cluster, Package } from '../../base/cluster.js';
 import type { ConfigFinding } from '../problem.js';
@@ -51,4 +51,19 @@ export function warnUnusedFailbackDelays({ packages }: Cluster): ConfigFinding[]
       text: 'failbackDelay has no effect, because the package does not fail back automatically; add failback: automatic, or remove the key',
       hasNoEffect: true,
     }));
+}
+
+/** A package with a leader check never fails back. Its weighted checks still need `failback: automatic` to move it. */
+export function warnFailbackWithLeaderCheck({ packages }: Cluster): ConfigFinding[] {
+  return packages.flatMap(({ name, failback, failbackDelayMs, checks = [] }): ConfigFinding[] => {
+    if (failback !== 'automatic' || !checks.some(({ leader }) => leader)) return [];
+    const hasWeights = checks.some(({ weight }) => weight !== undefined);
+    const keys = [...(hasWeights ? [] : ['failback']), ...(failbackDelayMs === undefined ? [] : ['failbackDelay'])];
+    return keys.map((key) => ({
+      path: ['packages', name, key],
+      atKey: true,
+      text: `${key} has no effect, because a package with a leader check never fails back: a former leader may return with stale data; remove the key`,
+      hasNoEffect: true,
+    }));
+  });
 }

@@ -60,6 +60,7 @@ packages:
 }
 
 test.each([
+  ['tcp: 3306', 'MariaDB'],
   ['tcp: 5432', 'PostgreSQL'],
   ['tcp: localhost:6379, required: true', 'Redis'],
   ['tcp: 10.77.0.1:6379, nodes: [alpha]', 'Redis'],

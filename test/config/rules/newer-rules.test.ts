@@ -16,7 +16,13 @@ const withPassword = (password: string): TextReplacement[] => [
   ['packages:', `fenceAgents:\n  - agent: fence_ipmilan\n    parameters:\n      password: ${password}\npackages:`],
 ];
 
+const withFailback = (keys: string): TextReplacement[] => [['web: { ', `web: { failback: automatic, ${keys}`]];
+const DEPENDENT =
+  'files: { nodes: [alpha, beta], dependsOn: [web], copy: [{ path: /srv/www }], resources: [{ address: 10.77.0.101, net: public }] }';
+
 test.each<[string, TextReplacement[]]>([
+  ['an automatic failback with a job that copies', withFailback('copy: [{ path: /srv/www }], ')],
+  ['an automatic failback that takes such a job along', [...withFailback(''), ['web: { ', `${DEPENDENT}\n  web: { `]]],
   ['an IPv4 prefix length on a routed network', routedWith('10.77.0.100/24')],
   ['an IPv6 prefix length on a routed network', routedWith('"fd77::100/64"')],
   ['a no-break space', withPassword('open\u00a0sesame')],
@@ -40,6 +46,7 @@ test.each<[string, TextReplacement[]]>([
 
 test('a file that breaks no rule can be applied', () => {
   expect(configErrorsWith(routedWith('10.77.0.100'))).toEqual([]);
+  expect(configErrorsWith(withFailback('copy: [{ path: /srv/www, does: compare }], '))).toEqual([]);
 });
 
 test('misread text is reported in place of the errors that it causes', () => {

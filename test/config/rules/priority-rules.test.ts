@@ -32,3 +32,21 @@ test.each([
 test('failbackDelay without automatic failback gets a warning', () => {
   expect(configWarningsWith(keys('failbackDelay: 30s'))).toEqual([expect.stringContaining('has no effect')]);
 });
+
+const LEADER = '{ tcp: 80, leader: true }';
+const WEIGHTED = `${PRIORITIES}, checks: [${LEADER}, { tcp: 81, weight: -20 }]`;
+
+test.each([
+  [`failback: automatic, checks: [${LEADER}]`, ['failback']],
+  [`checks: [${LEADER}]`, []],
+  ['failback: automatic, checks: [{ tcp: 80, required: true }]', []],
+  // The weighted check needs the key for its failover.
+  [`failback: automatic, ${WEIGHTED}`, []],
+  [`failback: automatic, failbackDelay: 30s, ${WEIGHTED}`, ['failbackDelay']],
+])('with %s, these keys have no effect: %j', (text, unused) => {
+  expect(configWarningsWith(keys(text))).toEqual(
+    unused.map(
+      (key) => expect.stringContaining(`${key} has no effect, because a package with a leader check`) as string,
+    ),
+  );
+});

@@ -1,8 +1,10 @@
 import { describe, expect, test } from 'vitest';
-import { placementChangesFor, makePackage, type PlacementCase } from '../snapshots.js';
+import { placementChangesFor, makePackage, TCP_CHECK, type PlacementCase } from '../snapshots.js';
 
 const netDown = { nets: { public: false } };
 const automatic = [makePackage('web', { failback: 'automatic' })];
+const checks = [{ ...TCP_CHECK, required: true as const, leader: true as const }];
+const leads = (name: string) => ({ checks: { [name]: { passes: true, failing: null, failure: 0 } } });
 const off = { packages: { web: { enabled: false } } };
 
 describe('failback', () => {
@@ -12,6 +14,36 @@ describe('failback', () => {
       what: 'a package with automatic failback leaves for its primary node',
       packages: automatic,
       placements: ['web@beta'],
+      change: ['web@beta halt'],
+    },
+    {
+      what: 'a package with a leader check stays, because the returned leader may be stale',
+      packages: [makePackage('web', { failback: 'automatic', checks })],
+      placements: ['web@beta'],
+      nodes: { alpha: leads('web'), beta: leads('web') },
+      change: [],
+    },
+    {
+      what: 'a package stays if it would take a dependent with a leader check along',
+      packages: [makePackage('web', { failback: 'automatic' }), makePackage('db', { dependsOn: ['web'], checks })],
+      placements: ['web@beta', 'db@beta'],
+      nodes: { alpha: leads('db'), beta: leads('db') },
+      change: [],
+    },
+    {
+      what: 'a weighted check still moves a package that has a leader check',
+      packages: [
+        makePackage('web', {
+          failback: 'automatic',
+          nodePriorities: { alpha: 100, beta: 110, gamma: 1 },
+          checks: [...checks, { ...TCP_CHECK, weight: -20 }],
+        }),
+      ],
+      placements: ['web@beta'],
+      nodes: {
+        alpha: { checks: { web: { passes: true, failing: null, failure: 0, failingWeighted: 0 } } },
+        beta: { checks: { web: { passes: true, failing: null, failure: 0, failingWeighted: 1 } } },
+      },
       change: ['web@beta halt'],
     },
     {
