@@ -1,8 +1,9 @@
 import { expect, it } from 'vitest';
 import type { LocalPackageState } from '../../../src/core/environment.js';
-import type { NodeState } from '../../../src/core/node.js';
+import type { Node, NodeState } from '../../../src/core/node.js';
 import {
   hasReleasedAddresses,
+  isStoppedByCheck,
   mustDestroySockets,
   mustShareList,
   ticklePhase,
@@ -75,4 +76,51 @@ it.each<[string, string, Partial<LocalPackageState>, object, object?]>([
   ['sees it placed elsewhere', 'final destroy', HALTED, { node: 'beta' }],
 ])('a node that %s must do "%s"', (_, expected, job, placement, burst = undefined) => {
   expect(dueWork(job, placement, burst)).toBe(expected);
+});
+
+interface Stop {
+  orders?: object;
+  placement?: object;
+  /** The results of the required and the optional check of db. */
+  passes?: (boolean | null)[];
+}
+
+/** Returns the packages that a check keeps stopped on alpha. web has no check, and depends on db. */
+function stoppedByCheck({ orders, placement, passes = [false, true] }: Stop): string[] {
+  const stopped = { node: 'alpha', state: 'halt', epoch: version(5), ...placement };
+  const document = {
+    version: version(6),
+    placements: { db: stopped, web: stopped },
+    orders: { haltedNodes: [], packages: {}, ...orders },
+  };
+  const packages = [
+    { name: 'db', enabled: true, dependsOn: [], checks: [{ required: true }, {}] },
+    { name: 'web', enabled: true, dependsOn: ['db'] },
+  ];
+  const state = {
+    jobs: { db: HALTED, web: HALTED },
+    health: { checks: { own: { db: passes.map((it) => ({ passes: it })) } } },
+    membership: { record: { document }, lease: { term: 1, committed: version(5) } },
+  };
+  const node = { state, cluster: { packages }, options: { node: 'alpha' } } as unknown as Node;
+  return ['db', 'web'].filter((name) => isStoppedByCheck(node, name));
+}
+
+it.each<[string, Stop, string[]]>([
+  ['the required check fails', {}, ['db', 'web']],
+  ['the check has no result', { passes: [null, true] }, []],
+  ['only an optional check fails', { passes: [true, false] }, []],
+  ['the stop is not committed', { placement: { epoch: version(6) } }, []],
+  ['the packages are about to start', { placement: { state: 'run' } }, []],
+  ['db is halted', { orders: { packages: { db: { halted: true } } } }, []],
+  ['db is disabled', { orders: { packages: { db: { enabled: false } } } }, []],
+  ['web is halted', { orders: { packages: { web: { halted: true } } } }, ['db']],
+  ['db is locked', { orders: { locks: { 'package db': {} } } }, []],
+  ['this node is locked', { orders: { locks: { 'node alpha': {} } } }, []],
+  ['another node is locked', { orders: { locks: { 'node beta': {} } } }, ['db', 'web']],
+  ['this node is halted', { orders: { haltedNodes: ['alpha'] } }, []],
+  ['the cluster is halted', { orders: { clusterHalted: true } }, []],
+  ['the cluster is in maintenance mode', { orders: { kept: {} } }, []],
+])('which packages a check keeps stopped if %s', (_, stop, expected) => {
+  expect(stoppedByCheck(stop)).toEqual(expected);
 });
