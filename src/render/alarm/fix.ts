@@ -2,6 +2,8 @@
 
 import { commandLine, type ClusterRequest } from '../../core/request.js';
 import type { NodeStatus, PackageStatus } from '../../core/status.js';
+import { describeReason } from '../wording/reasons.js';
+import { isNodeOnline } from './heard.js';
 
 export interface Fix {
   /** A shell command line without placeholders. */
@@ -10,7 +12,7 @@ export interface Fix {
   requests?: readonly ClusterRequest[];
   /** The node on which to run the command. If it is absent, any node that has a quorum will do. */
   node?: string;
-  /** What must be true first, as the beginning of a sentence. The command is never shown without it. */
+  /** What must be true first, as the beginning of a sentence, which whole sentences may precede. The command is never shown without it. */
   condition?: string;
 }
 
@@ -51,6 +53,38 @@ export function fixByRequests({ packages }: NodeStatus, requests: readonly Clust
   return { command: requests.map(commandLine).join(' && '), requests, ...(condition && { condition }) };
 }
 
+/**
+ * Returns the fix if its requests lift the lock or the halt of a node. A script may have set either because that node's
+ * replica is stale, so the fix first points to the offline ones among `nodes`, which may have the current data.
+ */
+function fixThatMayServeStaleData(
+  status: NodeStatus,
+  nodes: readonly string[],
+  requests: readonly ClusterRequest[],
+  condition: string | undefined,
+): Fix | undefined {
+  const restrictions = requests.flatMap((request) => describeNodeRestriction(status, request) ?? []);
+  if (restrictions.length === 0) return undefined;
+  const offline = nodes.filter((node) => !isNodeOnline(status, node) && !status.removed?.includes(node));
+  const first = offline.length === 0 ? [] : [`First try to bring ${offline.join(' or ')} back online`];
+  const sentences = [
+    ...first,
+    ...restrictions,
+    `${condition ? `${condition}, and only` : 'Only'} if that reason no longer applies`,
+  ];
+  return { command: requests.map(commandLine).join(' && '), requests, condition: sentences.join('. ') };
+}
+
+/** Returns the lock or the halt that the request lifts, with its reason. baton does not know the reason for a halt. */
+function describeNodeRestriction({ locks = [] }: NodeStatus, request: ClusterRequest): string | undefined {
+  if (request.ask === 'node-run') {
+    return `An operator or a script took ${request.node} out of service, for a reason such as maintenance or stale data`;
+  }
+  if (request.ask !== 'node-unlock') return undefined;
+  const lock = locks.find(({ what, name }) => what === 'node' && name === request.node);
+  return lock && `Node ${describeReason({ code: 'locked', ...lock })}`;
+}
+
 /** Returns the commands that let the cluster place the package again, if there are any. */
 export function placementFix(status: NodeStatus, pkg: PackageStatus): Fix | undefined {
   const { obstacle } = pkg;
@@ -65,21 +99,21 @@ export function placementFix(status: NodeStatus, pkg: PackageStatus): Fix | unde
   const failedFences = (status.membership?.fences ?? []).filter(
     ({ node, state }) => node === pkg.node && state === 'failed',
   );
+  const fixIf = (steps: readonly ClusterRequest[], condition?: string): Fix =>
+    fixThatMayServeStaleData(status, nodes, steps, condition) ?? fixByRequests(status, steps, condition);
   const unconfirmed = [...new Set([...obstacle.unconfirmed, ...failedFences.map(({ node }) => node)])];
   if (unconfirmed.length > 0) {
     if (status.peers.some(({ node, isRestarting }) => isRestarting && unconfirmed.includes(node))) return undefined;
     const confirmations = unconfirmed.map((node) => ({ ask: 'node-fenced', node }) as const);
-    const fix = fixByRequests(status, [...confirmations, ...requests], poweredOffCondition(unconfirmed));
+    const fix = fixIf([...confirmations, ...requests], poweredOffCondition(unconfirmed));
     return startDaemonFix(status, unconfirmed) ?? fix;
   }
   if (hasFailingPrograms(pkg) && !pkg.isStopped) {
     const retry = requests.length > 0 ? requests : [{ ask: 'package-reset-failed', package: pkg.name } as const];
-    return fixByRequests(status, retry, 'When you have fixed the program');
+    return fixIf(retry, 'When you have fixed the program');
   }
   if (requests.length === 0) return undefined;
   const undoesOrder = ({ ask }: ClusterRequest): boolean =>
-    ask === 'node-unlock' ||
-    ask === 'package-unlock' ||
-    ((ask === 'node-run' || ask === 'cluster-run') && !pkg.isStopped);
-  return fixByRequests(status, requests, requests.some(undoesOrder) ? 'If the maintenance work allows it' : undefined);
+    ask === 'package-unlock' || (ask === 'cluster-run' && !pkg.isStopped);
+  return fixIf(requests, requests.some(undoesOrder) ? 'If the maintenance work allows it' : undefined);
 }

@@ -83,7 +83,11 @@ function restrictionFindings({ node, now, locks = [], maintenance }: NodeStatus)
     return {
       ...createFact(node, `${what}-locked`, { [what]: name }, text),
       title: `${what === 'node' ? 'Node' : 'Package'} ${name} is locked`,
-      fix: { command: `baton ${what} unlock ${name}`, condition },
+      // A script may have locked a node because its replica is stale.
+      fix: {
+        command: `baton ${what} unlock ${name}`,
+        condition: what === 'node' ? 'Only if that reason no longer applies' : condition,
+      },
       topic: `lock ${what} ${name}`,
     };
   });

@@ -136,12 +136,25 @@ test('a stopped package is started on a node that passes its health check', asyn
   expect(problem!.fix?.command).toBe('baton node run beta && baton package start web --to beta');
 });
 
-test.each([[[]], [['power-off alpha']]])(
-  'after %j, a halted node is returned to service only if its replica is up to date',
-  async (steps) => {
-    const lab = await labAfter(['beta: node halt beta', ...steps], WITH_PROGRAM);
-    const fix = (await problemsOn(lab, 'beta')).find((it) => it.fix?.command === 'baton node run beta')?.fix;
-    expect(fix?.condition).toMatch(/ and any replicated data \(such as DRBD\) on beta is up to date$/);
+test('a halted standby is returned to service only if its replica is up to date', async () => {
+  const [problem] = await problemsOn(await labAfter(['beta: node halt beta'], WITH_PROGRAM), 'beta');
+  expect(problem!.fix?.condition).toMatch(/ and any replicated data \(such as DRBD\) on beta is up to date$/);
+});
+
+test.each(['lock', 'halt'])(
+  'the offline node is named before the %s of a node that is preferred to it',
+  async (verb) => {
+    const lab = await labAfter(
+      ['alpha: package move web', `alpha: node ${verb} alpha`, 'power-off beta'],
+      WITH_PROGRAM,
+    );
+    const [problem] = await problemsOn(lab, 'alpha');
+    expect(problem!.text).toContain('DOWN: beta is offline');
+    const advice = /^First try to bring beta back online\..* if that reason no longer applies/;
+    expect(problem!.fix?.condition).toMatch(advice);
+    expect(describeAlarms((await lab.status('alpha'))!).find(({ subject }) => subject === 'web')?.action).toMatch(
+      advice,
+    );
   },
 );
 
@@ -161,9 +174,7 @@ test('many packages and their dependents fold under one cause, and the alarm giv
   const numbered = (i: number): object => numberedPackageConfig(['alpha', 'beta'], i);
   const many = Object.fromEntries(Array.from({ length: 20 }, (_, i) => [`p${i}`, numbered(i + 2)]));
   const lab = await labAfter(OUTAGES[0]!.steps, {}, { app: { ...numbered(1), dependsOn: ['web'] }, ...many });
-  expect(await problemsOn(lab, 'beta')).toMatchObject([
-    { fix: { command: 'baton node run beta', condition: 'If the maintenance work allows it' } },
-  ]);
+  expect(await problemsOn(lab, 'beta')).toMatchObject([{ fix: { command: 'baton node run beta' } }]);
   const alarm = describeAlarms((await lab.status('beta'))!).find(({ subject }) => subject === 'web');
   expect(alarm?.action).toContain('`baton node run beta`');
 });

@@ -40,6 +40,7 @@ export const OUTAGES: Outage[] = [
     steps: ['beta: node halt beta', 'power-off alpha'],
     cause: /alpha is offline.*took beta out of service/,
     command: 'baton node run beta',
+    condition: /^First try to bring alpha back online\. .* a script took beta .* Only if that reason no longer applies/,
   },
   {
     title: 'the program fails on all nodes',
@@ -89,9 +90,11 @@ export const OUTAGES: Outage[] = [
   },
   {
     title: 'the standby is locked',
-    steps: ['beta: node lock beta', 'power-off alpha'],
+    steps: ['beta: node lock beta --reason stale', 'power-off alpha'],
     cause: /alpha is offline.*beta is locked/,
     command: 'baton node unlock beta',
+    condition:
+      /^First try to bring alpha back online\. Node beta is locked by .* \(stale\)\. Only if that reason no longer/,
   },
   {
     title: 'the package is stopped and locked',
