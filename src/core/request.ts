@@ -164,3 +164,11 @@ export function commandLine(request: ClusterRequest): string {
   const to = 'to' in request ? ['--to', request.to] : [];
   return ['baton', request.ask.replace('-', ' '), ...subject, ...to].join(' ');
 }
+
+/** The directories that a package's copy jobs keep on both ends of a move. A dry run lists them in `data.files`. */
+export interface MovedFiles {
+  package: string;
+  paths: string[];
+  from: string;
+  to: string;
+}

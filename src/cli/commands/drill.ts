@@ -3,7 +3,7 @@ import { Args, Flags, type Interfaces } from '@oclif/core';
 import type { Cluster, Package } from '../../base/cluster.js';
 import { DRILL_STAY_DEFAULT_MS } from '../../base/model/drill-plan.js';
 import { NoDaemon, type Control } from '../../client/control.js';
-import { createPreDrillCopier } from '../../companion/copy/before-drill.js';
+import { createPreDrillCopier } from '../../companion/copy/before-move.js';
 import { DrillCalendar } from '../../companion/drill/calendar.js';
 import { createDrillEnvironment } from '../../companion/drill/drill-environment.js';
 import { LiveFailoverDrill, drillDowntimeLimit, type DrillResult } from '../../companion/drill/drill.js';

@@ -5,7 +5,8 @@
 
 import { randomUUID } from 'node:crypto';
 import { parseDuration } from '../../config/values/duration.js';
-import type { OperatorRequest } from '../../core/request.js';
+import type { MovedFiles, OperatorRequest } from '../../core/request.js';
+import { describeFilesLeftBehind } from '../../render/wording/moved-files.js';
 import type { CompanionContext } from '../service.js';
 import { runBatonCommand } from './child-command.js';
 import type { AdminActionRequest, ActionResult } from './protocol.js';
@@ -72,8 +73,10 @@ export class AdminActions {
   async #execute(action: AdminActionRequest, requester: Requester, dryRun: boolean): Promise<ActionResult> {
     if (action.kind === 'drill') return this.#drill(action, requester, dryRun);
     const control = controlFor(this.#context.control, requester);
-    const { ok, text } = await control.ask(toOperatorRequest(action.kind, action, dryRun));
-    return { ok, text };
+    const { ok, text, data } = await control.ask(toOperatorRequest(action.kind, action, dryRun));
+    // The console does not copy files before a move.
+    const { files = [] } = (data ?? {}) as { files?: MovedFiles[] };
+    return { ok, text: [text, ...files.map((it) => `warning: ${describeFilesLeftBehind(it)}`)].join('\n') };
   }
 
   /**

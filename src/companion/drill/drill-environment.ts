@@ -8,7 +8,7 @@ import type { JournalLine, CompanionEvent } from '../../core/reporting/daemon-st
 import type { OperatorAnswer, OperatorRequest } from '../../core/request.js';
 import type { NodeStatus } from '../../core/status.js';
 import { readUptimeLog, type UptimeLogEntry } from '../../uptime/uptime-file.js';
-import type { CopyFilesBeforeDrill } from '../copy/before-drill.js';
+import type { CopyFilesBeforeDrill } from '../copy/before-move.js';
 
 export interface DrillEnvironment {
   cluster: Cluster;

@@ -1,7 +1,7 @@
 /** The companion service that runs scheduled drills. */
 
 import { resolve } from 'node:path';
-import { createPreDrillCopier } from '../copy/before-drill.js';
+import { createPreDrillCopier } from '../copy/before-move.js';
 import { copyTasksForNode } from '../copy/task.js';
 import type { CompanionService } from '../service.js';
 import { createDrillEnvironment } from './drill-environment.js';

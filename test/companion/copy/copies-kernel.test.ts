@@ -235,4 +235,48 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
       await waitUntil('the alarms are over', async () => !(await hasAlarm('alpha')) && !(await hasAlarm('beta')));
     },
   );
+
+  /** Writes a new file on the active node. Returns that node and the standby. */
+  async function upload(name: string): Promise<[string, string]> {
+    const from = (await statusOf('beta'))!.packages[0]!.node!;
+    const to = from === 'alpha' ? 'beta' : 'alpha';
+    await waitUntil(`${from} has copied`, async () => (await baton(from, 'copy run web')).code === 0);
+    await waitUntil(`${to} is ready`, async () => (await baton(from, 'package move web --dry-run')).code === 0);
+    write(from, name, 'new');
+    return [from, to];
+  }
+
+  test('a move on the active node copies the newest files first, and its dry run does not', async () => {
+    const [from, to] = await upload('upload');
+    expect((await baton(from, 'package move web --dry-run')).stdout).toContain(`would first copy ${site()} to ${to}`);
+    expect(read(to, 'upload')).toBeNull();
+    expect(await baton(from, 'package move web')).toMatchObject({ code: 0, stderr: '' });
+    await runsOn(to);
+    expect(read(to, 'upload')).toBe('new');
+  });
+
+  test.for(['node halt', 'surrender'])('%s copies first too', { tags: 'release' }, async (command) => {
+    const [from, to] = await upload(command);
+    expect(await baton(from, command === 'surrender' ? command : `${command} ${from}`)).toMatchObject({ code: 0 });
+    await runsOn(to);
+    expect(read(to, command)).toBe('new');
+    expect(await baton(to, `node run ${from}`)).toMatchObject({ code: 0 });
+  });
+
+  test.for([
+    { why: 'is forced', isOnActive: true, flags: '--force', failure: '' },
+    { why: 'is ordered on another node', isOnActive: false, flags: '', failure: '' },
+    { why: 'meets a conflict', isOnActive: true, flags: '', failure: 'The copy failed: .*' },
+  ])('a move that $why says what stays behind, and continues', { tags: 'release' }, async (row) => {
+    const [from, to] = await upload(row.why);
+    if (row.failure !== '') write(to, 'conflict', 'only here');
+    const { code, stderr } = await baton(row.isOnActive ? from : to, `package move web ${row.flags}`);
+    expect(stderr).toMatch(new RegExp(`would stay on ${from} .*${row.failure}on ${from}: baton copy run web`));
+    await runsOn(to);
+    expect([code, read(to, row.why)]).toEqual([0, null]);
+    await waitUntil(
+      'the conflict ends',
+      async () => (await baton(to, `copy run web --to ${from} --overwrite`)).code === 0,
+    );
+  });
 });

@@ -4,9 +4,10 @@
  */
 
 import type { Cluster, Package } from '../../../base/cluster.js';
+import { copiedPaths, hasFilesToCopy } from '../../../base/configured/copied-files.js';
 import { isProgram } from '../../../base/configured/package-programs.js';
 import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';
-import type { OperatorAnswer, OperatorRequest } from '../../request.js';
+import type { MovedFiles, OperatorAnswer, OperatorRequest } from '../../request.js';
 import { shouldRunWarmStandbyOnNode } from '../candidates/eligibility.js';
 import { inDependencyOrder } from '../candidates/group.js';
 import { decidePlacements } from '../decision.js';
@@ -28,6 +29,7 @@ type PlannedMoves = Record<
 interface PlannedOutcome {
   ways?: PlannedMoves;
   stops?: string[];
+  files?: MovedFiles[];
 }
 
 export interface PlannedStep {
@@ -40,7 +42,8 @@ export interface PlannedStep {
 
 /**
  * Returns the nodes on which a plan stops and starts each package. The result's `ways` is absent if no affected package
- * has programs, because the plan's text is then sufficient. `stops` lists the running packages that it stops unasked.
+ * has programs, because the plan's text is then sufficient. `stops` lists the running packages that it stops unasked, and
+ * `files` those that it moves and that have files to copy.
  */
 export function packageStopsAndStartsInPlan(
   snapshot: ClusterSnapshot,
@@ -51,6 +54,7 @@ export function packageStopsAndStartsInPlan(
   const ends: Record<string, string | null> = {};
   const ways: PlannedMoves = {};
   const stops: string[] = [];
+  const files: MovedFiles[] = [];
   for (const pkg of inDependencyOrder(snapshot.packages)) {
     const { name, dependsOn, nodes } = pkg;
     const placement = snapshot.clusterState.placements[name];
@@ -61,7 +65,11 @@ export function packageStopsAndStartsInPlan(
       verdict.cause === 'depends-on' ? nodes.find((node) => dependsOn.every((it) => ends[it] === node)) : null;
     const decided = verdict.to === 'node' ? verdict.node : verdict.to === 'rest' ? (follows ?? null) : from;
     const to = (ends[name] = targets[name]?.to ?? decided);
-    if (from !== null && to === null && snapshot.nodes[from]?.jobs[name]?.state === 'running') stops.push(name);
+    const isRunning = from !== null && snapshot.nodes[from]?.jobs[name]?.state === 'running';
+    if (isRunning && to === null) stops.push(name);
+    if (isRunning && to !== null && to !== from && hasFilesToCopy(pkg)) {
+      files.push({ package: name, paths: copiedPaths(pkg), from, to });
+    }
     const moving = (node: string | null): string[] => (to === from || node === null ? [] : [node]);
     const warm = (under: OperatorOverrides, notUnder: OperatorOverrides): string[] =>
       warmOrder(pkg).length === 0
@@ -78,7 +86,11 @@ export function packageStopsAndStartsInPlan(
   }
   const hasPrograms = snapshot.packages.some(({ name, resources }) => name in ways && resources.some(isProgram));
   const isAskedFor = ask === 'package-halt' || ask === 'cluster-halt';
-  return { ...(hasPrograms && { ways }), ...(stops.length > 0 && !isAskedFor && { stops }) };
+  return {
+    ...(hasPrograms && { ways }),
+    ...(stops.length > 0 && !isAskedFor && { stops }),
+    ...(files.length > 0 && { files }),
+  };
 }
 
 /** Words what a dry run would take from the clients. The command line asks with these sentences, and the console shows them. */
