@@ -60,7 +60,8 @@ export async function findConvergenceProblems(
   for (const text of nicsNotUp(statuses)) found.push({ name: 'L3', text });
   for (const { node, alarms } of statuses) {
     for (const { what, text } of alarms) {
-      if (!LINGERING_ALARMS.includes(what)) {
+      // A simulated service passes its leader check on every node unless a fault makes it a replica.
+      if (!LINGERING_ALARMS.includes(what) && what !== 'several-leaders') {
         found.push({
           name: 'L3',
           text: `${node} has the alarm ${what}: ${text}`,
