@@ -316,9 +316,17 @@ export interface PackageStatus {
    * The health check result on each node. `passes` is null while unknown, and `fails` names the first failing check,
    * such as `tcp 80`. `isRequired` means that the failing check is required. `isReplica` means that it is a leader
    * check, which a standby normally fails. Weighted checks appear in `priorities` instead. The property is absent if
-   * the package has no other checks.
+   * the package has no other checks. `number` is the position of the failing check in the package's list, from 1.
    */
-  checks?: Record<string, { passes: boolean | null; fails?: string; isRequired?: true; isReplica?: true }>;
+  checks?: Record<
+    string,
+    { passes: boolean | null; fails?: string; number?: number; isRequired?: true; isReplica?: true }
+  >;
+  /**
+   * The last line of output of each check that fails on this node, with its credentials masked. `isRoutine` marks a
+   * leader check or a preference, which also fail on a healthy node.
+   */
+  checkOutput?: { check: string; lastLine: string; isRoutine?: true }[];
   /**
    * Each node's base and effective priority, and the weighted checks that fail there, numbered from 1 among all checks.
    * `effective` is null if the node is offline or has not run its checks yet. Absent without `nodePriorities`.

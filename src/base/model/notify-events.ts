@@ -27,6 +27,7 @@ export const NOTIFY_TOPICS = {
       'probe-overruled',
       'port-unanswered',
       'package-failed-over',
+      'several-leaders',
       'too-many-moves',
       'adoptive-not-ready',
       'check-failed',

@@ -49,7 +49,7 @@ function addPackage(summary: ProtectionSummary, cluster: Cluster, pkg: Package, 
     return;
   }
   summary.state.push(`${current.node} now serves ${subject}.`);
-  const checks = joinWithAnd((pkg.checks ?? []).map(({ target }) => describeCheck(target)));
+  const checks = joinWithAnd((pkg.checks ?? []).map(({ target }) => describeCheck(target, pkg)));
   const failing = Object.entries(current.checks ?? {}).filter(([, it]) => it.passes === false && !it.isReplica);
   if (pkg.nodes.length === 1) {
     summary.unprotected.push(`A failure of ${current.node} or of its service, because no other server can take over.`);

@@ -4,7 +4,7 @@
  */
 
 import type { Avoidance } from '../../base/avoidance.js';
-import type { CheckTarget } from '../../base/cluster.js';
+import type { CheckTarget, Package } from '../../base/cluster.js';
 import type { AgentOutcome, CheckFailure, ProgramRun } from '../input.js';
 import type { AlarmWords } from '../status.js';
 import type { AlarmFacts, AlarmPlace } from './alarm.js';
@@ -19,8 +19,8 @@ export interface Wording {
   /** States a reason as a clause, followed by its advice if it has any. */
   reason: (reason: Reason) => string;
   runEnd(run: ProgramRun): string;
-  /** Names a check, such as `tcp 80`. */
-  check: (target: CheckTarget) => string;
+  /** Names a check, such as `tcp 80`. With `pkg`, the name differs from those of that package's other checks. */
+  check: (target: CheckTarget, pkg?: Package) => string;
   checkFailure(failure: CheckFailure): string;
   quorumWait(wait: QuorumWait): string;
   reachability(finding: ReachabilityEvidence): string;

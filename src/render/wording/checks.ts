@@ -1,14 +1,23 @@
 /** Describes checks, their failures and the ends of commands. */
 
-import type { CheckTarget } from '../../base/cluster.js';
+import type { CheckTarget, Package } from '../../base/cluster.js';
+import { memoizeByObject } from '../../base/computed-once.js';
 import { redactUrlQuery } from '../../base/configured/secret.js';
 import type { CheckEndpoint } from '../../base/model/check-endpoint.js';
 import type { AgentOutcome, CheckFailure, ProgramRun } from '../../core/input.js';
 import { OCF_EXIT_CODE_TEXTS, preferOcfExitReason } from '../../core/placement/ocf.js';
 import { lastOutputLineAsErrorSuffix } from '../../core/reporting/journal.js';
 
-/** Names a check. The arguments of a command and the query of a URL are omitted, because they may contain a password. */
-export function describeCheck(check: CheckTarget): string {
+/** Names a check. If another check of the package has the same name, the position in the package's list follows. */
+export function describeCheck(check: CheckTarget, pkg?: Pick<Package, 'checks'>): string {
+  const name = nameOfCheck(check);
+  const checks = pkg?.checks ?? [];
+  const isAmbiguous = checks.some(({ target }) => target !== check && nameOfCheck(target) === name);
+  return isAmbiguous ? `${name} #${checks.findIndex(({ target }) => target === check) + 1}` : name;
+}
+
+/** The arguments of a command and the query of a URL are omitted, because they may contain a password. */
+const nameOfCheck = memoizeByObject((check: CheckTarget): string => {
   switch (check.kind) {
     case 'tcp':
       return `tcp ${check.host === '127.0.0.1' ? check.port : describeEndpoint(check)}`;
@@ -19,12 +28,22 @@ export function describeCheck(check: CheckTarget): string {
     case 'interface':
       return `interface ${check.name}`;
     case 'command':
-      return `command ${check.command[0]!}`;
+      return `command ${describeCommand(check.command)}`;
     case 'process':
       return `process ${check.name}`;
     case 'file':
       return `${check.isThere ? 'file' : 'noFile'} ${check.path}`;
   }
+});
+
+/** Matches the first program in a line of shell, after any assignments whose end is certain. */
+const FIRST_PROGRAM = /^(?:[\s!({]|\w+=(?:[\w./:@-]|'[^']*')*\s)*([\w./-]+)(?=[\s;|&]|$)/;
+
+/** A shell says little about a check, so the first program of its code is named too. */
+function describeCommand([program, option = '', code = '']: readonly string[]): string {
+  const isShell = /\/(?:ba|da)?sh$/.test(program!) && /^-[a-z]*c$/.test(option);
+  const first = isShell ? FIRST_PROGRAM.exec(code)?.[1] : undefined;
+  return first === undefined ? program! : `${program!} ${option} '${first}${first === code ? '' : ' ...'}'`;
 }
 
 function describeEndpoint({ host, port }: CheckEndpoint): string {

@@ -1,6 +1,5 @@
 /** Collects the sentences that the state machine puts into its status, its event log and its answers. */
 
-import { memoizeByObject } from '../../base/computed-once.js';
 import type { Wording } from '../../core/reporting/wording.js';
 import { alarmWords } from '../alarm/catalog.js';
 import { describeAvoidance } from './avoidances.js';
@@ -14,7 +13,7 @@ export const ENGLISH: Wording = {
   agentOutcome: describeAgentOutcome,
   reason: describeReasonWithAdvice,
   runEnd: describeRunEnd,
-  check: memoizeByObject(describeCheck),
+  check: describeCheck,
   checkFailure: describeCheckFailure,
   quorumWait: (wait) => quorumWaitWords(wait).text,
   reachability: describeReachability,

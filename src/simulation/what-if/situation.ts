@@ -11,7 +11,6 @@ import { findSharedSwitches, type SharedSwitch } from '../../core/reporting/shar
 import type { NicCondition, NodeStatus, PackageStatus } from '../../core/status.js';
 import type { ReadinessTest } from '../../core/wire/health-flags.js';
 import type { KnownPort } from '../../render/bond-ports.js';
-import { describeCheck } from '../../render/wording/checks.js';
 import { modelBondPorts } from './bonds.js';
 import { inferWiringOfCards } from './shared-cards.js';
 import type { InferredWiring } from './wiring.js';
@@ -201,7 +200,7 @@ function conditionFromStatus(cluster: Cluster, status: NodeStatus): DeviationsFr
     disabled: packages
       .filter(({ name, enabled }) => !enabled && cluster.packages.find((pkg) => pkg.name === name)?.enabled === true)
       .map(({ name }) => name),
-    failingChecks: packages.flatMap((pkg) => [...failingChecksOf(cluster, pkg), ...failingWeightedChecksOf(pkg)]),
+    failingChecks: packages.flatMap((pkg) => [...failingChecksOf(pkg), ...failingWeightedChecksOf(pkg)]),
     bans: packages.flatMap(({ name, barred = [] }) =>
       barred.filter((at) => !mute.includes(at)).map((at) => ({ node: at, package: name })),
     ),
@@ -216,18 +215,10 @@ function isProviderFailing({ provider }: PackageStatus): boolean {
   return provider?.state === 'unverified' || provider?.addresses.some(({ error }) => error !== undefined) === true;
 }
 
-function failingChecksOf({ packages }: Cluster, { name, checks = {} }: PackageStatus): FailingCheck[] {
-  const configured = packages.find((pkg) => pkg.name === name)?.checks ?? [];
-  return Object.entries(checks).flatMap(([node, { passes, fails, isRequired, isReplica }]): FailingCheck[] => {
-    if (passes !== false) return [];
-    // Two checks can have the same text, such as two commands that run the same program.
-    const nth =
-      configured.findIndex(
-        ({ target, required, leader, weight }) =>
-          weight === undefined && describeCheck(target) === fails && required === isRequired && leader === isReplica,
-      ) + 1;
+function failingChecksOf({ name, checks = {} }: PackageStatus): FailingCheck[] {
+  return Object.entries(checks).flatMap(([node, { number, isRequired, isReplica }]): FailingCheck[] => {
     const kind = isReplica ? 'leader' : isRequired ? 'required' : 'optional';
-    return nth === 0 ? [] : [{ node, package: name, nth, kind }];
+    return number === undefined ? [] : [{ node, package: name, nth: number, kind }];
   });
 }
 

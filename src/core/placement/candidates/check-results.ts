@@ -1,7 +1,7 @@
 /** Interprets a package's health check results on the nodes that may run it. */
 
 import type { Package } from '../../../base/cluster.js';
-import { passesRequiredChecks, type PackageCheckResult } from '../../health/health.js';
+import { checkRunsOn, passesRequiredChecks, type PackageCheckResult } from '../../health/health.js';
 import type { Reason } from '../../reporting/reason.js';
 import type { Wording } from '../../reporting/wording.js';
 import type { PackageStatus } from '../../status.js';
@@ -17,7 +17,7 @@ export function findCheckFailure(snapshot: Nodes, candidate: Package, node: stri
   const failing = verdictOf(snapshot, candidate, node)?.failing ?? null;
   if (failing === null) return null;
   const { target, required, leader } = candidate.checks![failing]!;
-  const check = snapshot.wording.check(target);
+  const check = snapshot.wording.check(target, candidate);
   return leader
     ? { code: 'not-leader', node, check }
     : { code: 'check-failed', node, check, isRequired: required === true };
@@ -47,6 +47,14 @@ export function hasLeaderCheck({ checks }: Package): boolean {
   return checks?.some(({ leader }) => leader) ?? false;
 }
 
+/** Returns the leader check that an online node runs and is known to pass, or null if there is none. */
+export function findClaimToLead(snapshot: Nodes, candidate: Package, node: string): Reason | null {
+  const own = candidate.checks?.find((check) => check.leader && checkRunsOn(check, node));
+  if (own === undefined || snapshot.nodes[node]?.health !== 'alive') return null;
+  if (!passesRequiredChecks(candidate, verdictOf(snapshot, candidate, node))) return null;
+  return { code: 'claims-to-lead', node, check: snapshot.wording.check(own.target, candidate) };
+}
+
 /**
  * Returns whether the package has passed all checks on `node` since it was found to fail on `failedOn`. A node that
  * passed only before that may be about to fail for the same reason.
@@ -65,7 +73,7 @@ export function packageChecksStatus(snapshot: Nodes, candidate: Package): Packag
     const failed = failing === null ? undefined : checks[failing]!;
     status[node] = {
       passes,
-      ...(failed && { fails: snapshot.wording.check(failed.target) }),
+      ...(failed && { fails: snapshot.wording.check(failed.target, candidate), number: failing! + 1 }),
       ...(failed?.required && { isRequired: true }),
       ...(failed?.leader && { isReplica: true }),
     };

@@ -62,7 +62,9 @@ export function isMoreDegraded(snapshot: Nodes, pkg: Package, node: string, othe
 }
 
 export function priorityLead(snapshot: Nodes, pkg: Package, by: string, node: string): Outranked {
-  const checks = (failingWeightedChecks(snapshot, pkg, node) ?? []).map(({ target }) => snapshot.wording.check(target));
+  const checks = (failingWeightedChecks(snapshot, pkg, node) ?? []).map(({ target }) =>
+    snapshot.wording.check(target, pkg),
+  );
   const priority = assumedPriority(snapshot, pkg, node);
   return { code: 'outranked', node, priority, by, byPriority: assumedPriority(snapshot, pkg, by), checks };
 }
@@ -97,12 +99,12 @@ export function packagePrioritiesStatus(snapshot: Nodes, pkg: Package): PackageS
       base: nodePriorities[node]!,
       effective: isOnline ? knownPriority(snapshot, pkg, node) : null,
       failing: failing.map((it) => ({
-        check: snapshot.wording.check(it.target),
+        check: snapshot.wording.check(it.target, pkg),
         number: checks.indexOf(it) + 1,
         weight: it.weight!,
         ...(it.preference && { isPreference: true as const }),
       })),
-      ...(proof && { serviceFails: snapshot.wording.check(proof.target) }),
+      ...(proof && { serviceFails: snapshot.wording.check(proof.target, pkg) }),
       ...(allFail && !proof && { isServiceUnverified: true as const }),
     };
   }
