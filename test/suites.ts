@@ -85,6 +85,7 @@ export const KERNEL_PARALLEL = [
   'test/packaging/rpm-kernel.test.ts',
   'test/recipes/gateway/recipe-kernel.test.ts',
   'test/recipes/kubernetes-kernel.test.ts',
+  'test/recipes/mariadb/recipe-kernel.test.ts',
   'test/recipes/patroni-kernel.test.ts',
   'test/render/diagnosis/advice-kernel.test.ts',
   'test/render/diagnosis/missing-address-kernel.test.ts',
