@@ -30,7 +30,11 @@ export type TypedStep =
 
 export type TutorialStep = TypedStep | ManualStep;
 
-const HOSTS: Record<string, string[]> = { 'both servers': ['alpha', 'beta'], 'a client': ['client'] };
+const HOSTS: Record<string, string[]> = {
+  'both servers': ['alpha', 'beta'],
+  'all three hosts': ['alpha', 'beta', 'gamma'],
+  'a client': ['client'],
+};
 
 function parsePart(part: string): TutorialStep[] {
   const [header = '', ...lines] = part.trimEnd().split('\n');
