@@ -101,10 +101,9 @@ export class MariadbPair extends DatabaseSite {
   async repair(fault: Fault): Promise<void> {
     const { kind, server } = fault;
     this.faults.delete(fault);
-    if (kind === 'isolate' || kind === 'block-replication') await this.#filterSwitch();
-    else if (kind === 'power-off' || kind === 'reboot')
-      await (server.isOn ? undefined : this.site.restorePower(server));
-    else await server.tryAsync(COMMAND_FAULTS[kind][1]);
+    if (kind === 'isolate' || kind === 'block-replication') return this.#filterSwitch();
+    if (kind !== 'power-off' && kind !== 'reboot') await server.tryAsync(COMMAND_FAULTS[kind][1]);
+    else if (!server.isOn) await this.site.restorePower(server);
   }
 
   async repairAll(): Promise<void> {

@@ -119,6 +119,15 @@ describe.skipIf(reason !== null)(`the MariaDB recipe ${reason ?? ''}`, { timeout
     expect(pair.primary).toBe(primary);
   });
 
+  test('a replica whose saved position names a missing relay log replicates again', RELEASE, async () => {
+    const [, replica] = await begin();
+    await replica.runAsync('systemctl stop mariadb');
+    await replica.runAsync("sed -i 's/relay\\.[0-9]*$/relay.999999/' /var/lib/mysql/relay-log.info");
+    expect(await replica.runAsync('cat /var/lib/mysql/relay-log.info')).toContain('relay.999999');
+    await replica.runAsync('systemctl start mariadb');
+    expect(await expectRecovery()).toBe(false);
+  });
+
   test('a clean shutdown does not acknowledge a waiting write', RELEASE, async () => {
     const [primary, replica] = await begin();
     const { result } = await startWaitingWrite(primary, 'shutdown');
