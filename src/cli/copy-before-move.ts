@@ -6,7 +6,6 @@ import { copyPackagesToNode } from '../companion/copy/before-move.js';
 import type { MovedFiles } from '../core/request.js';
 import { describeFilesLeftBehind } from '../render/wording/moved-files.js';
 import { CommandFailure } from './command.js';
-import { activeCopyTasks } from './copy-command.js';
 import { runInterruptible } from './interruption.js';
 import { ProgressLine } from './progress-line.js';
 
@@ -46,6 +45,8 @@ export async function runCopies(
   const warnings: string[] = [];
   const line = new ProgressLine();
   for (const files of copies) {
+    // Most commands copy nothing, and need not load the configuration's parser.
+    const { activeCopyTasks } = await import('./copy-command.js');
     const order = { packages: [files.package], to: files.to, dryRun: false };
     line.show(`Copying the files of ${files.package} to ${files.to}`);
     const failure = await runInterruptible(async (signal) => {

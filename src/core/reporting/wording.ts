@@ -19,7 +19,7 @@ export interface Wording {
   /** States a reason as a clause, followed by its advice if it has any. */
   reason: (reason: Reason) => string;
   runEnd(run: ProgramRun): string;
-  /** Names a check, such as `tcp 80`. With `pkg`, the name differs from those of that package's other checks. */
+  /** Names a check, such as `tcp 80`. With `pkg`, the name is unique among the checks of that package. */
   check: (target: CheckTarget, pkg?: Package) => string;
   checkFailure(failure: CheckFailure): string;
   quorumWait(wait: QuorumWait): string;

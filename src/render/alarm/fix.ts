@@ -12,7 +12,10 @@ export interface Fix {
   requests?: readonly ClusterRequest[];
   /** The node on which to run the command. If it is absent, any node that has a quorum will do. */
   node?: string;
-  /** What must be true first, as the beginning of a sentence, which whole sentences may precede. The command is never shown without it. */
+  /**
+   * What must be true first, as the beginning of a sentence. Complete sentences may precede it. The command is never
+   * shown without it.
+   */
   condition?: string;
 }
 

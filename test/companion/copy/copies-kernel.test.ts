@@ -14,6 +14,8 @@ import { namespacePids, signalAll } from '../../../drivers/namespaces/power.js';
 import { runUnchecked } from '../../../drivers/namespaces/shell.js';
 import { parseFault } from '../../../drivers/scenario/scenario.js';
 import { Control } from '../../../src/client/control.js';
+import { AdminActions } from '../../../src/companion/console/admin-actions.js';
+import type { CompanionContext } from '../../../src/companion/service.js';
 import { plainNetwork } from '../../bench/network.js';
 import { hasSystemd, processName, IsolatedSystemd } from '../../daemon/systemd.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
@@ -253,6 +255,15 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
     expect(await baton(from, 'package move web')).toMatchObject({ code: 0, stderr: '' });
     await runsOn(to);
     expect(read(to, 'upload')).toBe('new');
+  });
+
+  test("the console's dry run of a move says what would stay behind", { tags: 'release' }, async () => {
+    const [from] = await upload('console');
+    const action = { kind: 'package-move', name: 'web', by: 'ann', to: '', reason: '', lasts: '' } as const;
+    const result = await ask(from, (control) =>
+      new AdminActions({ control } as CompanionContext).dryRun(action, { role: 'admin', address: '127.0.0.1' }),
+    );
+    expect(result?.text).toMatch(new RegExp(`warning: .* would stay on ${from} .*baton copy run web`));
   });
 
   test.for(['node halt', 'surrender'])('%s copies first too', { tags: 'release' }, async (command) => {

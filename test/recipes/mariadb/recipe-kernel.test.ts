@@ -17,7 +17,7 @@ import { playRandomHistory } from './random-history.js';
 
 const LONG = 600_000;
 const RELEASE = { tags: 'release' };
-/** What the status says once baton has given up on the primary, and has not promoted the replica. */
+/** The advice of the status while the primary is offline and the replica is locked. */
 const ADVICE = /First try to bring \w+ back online\..*its MariaDB may lack acknowledged writes.*no longer applies/;
 const SEEDS = Array.from({ length: repetitions(30) }, (_, i) => SEED + i);
 const reason = whyDatabaseSiteUnavailable();
