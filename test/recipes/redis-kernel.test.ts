@@ -77,7 +77,7 @@ describe.skipIf(reason !== null)(`the Redis recipe ${reason ?? ''}`, { timeout: 
       'systemctl kill --signal STOP redis-sentinel; sleep 4; systemctl kill --signal CONT redis-sentinel',
     );
     await beta.runAsync('systemctl stop redis-sentinel; sleep 2; systemctl start redis-sentinel');
-    expect(await beta.runAsync('baton events')).not.toMatch(/is running on beta[^]*check-failed/);
+    expect(await beta.runAsync('baton events')).not.toMatch(/is running on beta[^]*is failing on beta/);
     expect(await ask('get during')).toBe('failover');
   });
 
