@@ -22,7 +22,8 @@ const ENTRY_POINTS = {
   'at-once': 'src/cli/fast-path.ts',
 };
 
-const isCommand = (path) => /^src\/cli\/(commands|hooks)\//.test(path) || path === 'src/cli/main.ts';
+const isCommand = (path) =>
+  /^src\/cli\/(commands|hooks)\//.test(path) || ['src/cli/main.ts', 'src/simulation/what-if/worker.ts'].includes(path);
 
 /** Optional dependencies that Bunyan tries to load and can run without. */
 const OMITTED_MODULES = ['dtrace-provider', 'mv', 'moment', 'safe-json-stringify', 'source-map-support'];

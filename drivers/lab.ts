@@ -5,7 +5,7 @@
  */
 
 import type { Ms } from '../src/base/time.js';
-import type { BriefStatus, JournalEntry, NodeStatus } from '../src/core/status.js';
+import type { ActivityStatus, BriefStatus, JournalEntry, NodeStatus } from '../src/core/status.js';
 import type { Fault, Scenario } from './scenario/scenario.js';
 
 /** The actual contents of one node's kernel tables, regardless of what its daemon believes. */
@@ -148,6 +148,8 @@ export interface ScenarioTestEnvironment {
   status(node: string): Promise<NodeStatus | null>;
   /** Returns a part of the status, which the simulator builds much faster than the whole. */
   briefStatus(node: string): Promise<BriefStatus | null>;
+  /** Returns another such part. */
+  activityStatus(node: string): Promise<ActivityStatus | null>;
   /** Returns the event log entries of all nodes so far, sorted by time. `at` is in scenario time. */
   journal(): (JournalEntry & { node: string })[];
   probes(): ClientProbeReport[];

@@ -13,7 +13,7 @@ import type { Cluster } from '../../src/base/cluster.js';
 import { isLinkLocal } from '../../src/base/ip.js';
 import type { Ms } from '../../src/base/time.js';
 import type { OperatorAnswer, OperatorRequest } from '../../src/core/request.js';
-import type { BriefStatus, JournalEntry, NodeStatus } from '../../src/core/status.js';
+import type { ActivityStatus, BriefStatus, JournalEntry, NodeStatus } from '../../src/core/status.js';
 import { floatingAddressIds } from '../../src/core/takeover/floating/floating-address.js';
 import { FaultHistory } from '../fault-history.js';
 import type {
@@ -436,6 +436,11 @@ export class SimulatorLab implements ScenarioTestEnvironment {
   async briefStatus(node: string): Promise<BriefStatus | null> {
     this.#settle();
     return this.#daemon(node).briefStatus();
+  }
+
+  async activityStatus(node: string): Promise<ActivityStatus | null> {
+    this.#settle();
+    return this.#daemon(node).activityStatus();
   }
 
   journal(): (JournalEntry & { node: string })[] {

@@ -8,10 +8,12 @@ import { withoutZone } from '../../src/base/ip.js';
 import type { OwnershipInterval, SplitBrainInterval } from '../lab.js';
 import type { Host } from './host/host.js';
 import { Macvlan } from './kernel/macvlan.js';
-import type { Nic } from './kernel/nic.js';
+import { IFA_F, type Nic } from './kernel/nic.js';
 import { Port } from './network/bridge.js';
 import type { Network } from './network/network.js';
 import type { SimulationEnvironment } from './wire.js';
+
+const NOBODY: readonly string[] = [];
 
 export class AddressOwnerWatcher {
   /** Called once for each instant in which something changed, after all changes of that instant. */
@@ -24,7 +26,7 @@ export class AddressOwnerWatcher {
   readonly #sim: SimulationEnvironment;
   readonly #hosts: ReadonlyMap<string, Host>;
   /** Maps each address to the names of the hosts that currently answer for it. */
-  readonly #answering = new Map<string, string[]>();
+  readonly #answering = new Map<string, readonly string[]>();
   /** Maps each address to every host that has ever answered for it. */
   readonly #holders = new Map<string, Set<string>>();
   readonly #overlaps: SplitBrainInterval[] = [];
@@ -60,7 +62,7 @@ export class AddressOwnerWatcher {
   answering(address: string): readonly string[] {
     const cached = this.#answering.get(address);
     if (cached === undefined) return [];
-    return this.#due ? this.#whoAnswers(address) : cached;
+    return this.#due ? (this.#listAnswering(address).get(address) ?? NOBODY) : cached;
   }
 
   /**
@@ -104,9 +106,10 @@ export class AddressOwnerWatcher {
   }
 
   check(): void {
+    const answering = this.#listAnswering();
     for (const address of this.#watched) {
       const before = this.#answering.get(address)!;
-      const nodes = this.#whoAnswers(address);
+      const nodes = answering.get(address) ?? NOBODY;
       if (nodes.length === before.length && nodes.every((name, i) => name === before[i])) continue;
       this.#answering.set(address, nodes);
       for (const name of nodes) this.#holders.get(address)!.add(name);
@@ -115,17 +118,23 @@ export class AddressOwnerWatcher {
     this.onLooked();
   }
 
-  #whoAnswers(address: string): string[] {
-    if (this.#translated.includes(address)) {
-      const assigned = this.#routing.provider!.assignedNode(address) ?? '';
-      return this.#hosts.get(assigned)?.translated.has(address) ? [assigned] : [];
+  /** Maps each address, or only the given one, to the hosts that answer for it. */
+  #listAnswering(only?: string): Map<string, string[]> {
+    const answering = new Map<string, string[]>();
+    for (const host of this.#hosts.values()) {
+      for (const address of answeredBy(host, only)) {
+        const nodes = answering.getOrInsert(address, []);
+        if (nodes.at(-1) !== host.name) nodes.push(host.name);
+      }
     }
-    const nodes: string[] = [];
-    for (const host of this.#hosts.values()) if (answers(host, address)) nodes.push(host.name);
-    return nodes;
+    for (const address of this.#translated) {
+      const assigned = this.#routing.provider!.assignedNode(address) ?? '';
+      answering.set(address, this.#hosts.get(assigned)?.translated.has(address) ? [assigned] : []);
+    }
+    return answering;
   }
 
-  #recordOwners(address: string, nodes: string[]): void {
+  #recordOwners(address: string, nodes: readonly string[]): void {
     const now = this.#sim.clock.now;
     const under = this.#ownerships.filter((hold) => hold.address === address && hold.toMs === Infinity);
     for (const hold of under) if (!nodes.includes(hold.node)) hold.toMs = now;
@@ -139,20 +148,27 @@ export class AddressOwnerWatcher {
       this.#open.delete(address);
       this.#overlaps.push({ ...open, toMs: now });
     }
-    if (nodes.length > 1) this.#open.set(address, { address, nodes, fromMs: now, toMs: now });
+    if (nodes.length > 1) this.#open.set(address, { address, nodes: [...nodes], fromMs: now, toMs: now });
   }
 }
 
 /**
- * Returns whether the host would answer for the address on some cable. A broken link still counts, because it may
+ * Returns the addresses for which the host would answer on some cable. A broken link still counts, because it may
  * recover at any time. A fenced switch port does not, because it reopens only on command.
  */
-function answers(host: Host, address: string): boolean {
-  if (!host.powered || !host.gate.acceptsNewTraffic(address)) return false;
+function answeredBy(host: Host, only?: string): string[] {
+  const answered: string[] = [];
+  if (!host.powered) return answered;
+  const wanted = only === undefined ? undefined : withoutZone(only);
   for (const nic of host.nics.values()) {
-    if (nic.admin && isOn(host, nic, address) && nic.device.cable?.closed !== true) return true;
+    if (!nic.admin || nic.device.cable?.closed === true) continue;
+    for (const { local, flags } of nic.addresses) {
+      if ((wanted !== undefined && local !== wanted) || (flags & IFA_F.tentative) !== 0) continue;
+      const id = host.gate.idOn(nic.name, local);
+      if (host.gate.acceptsNewTraffic(id)) answered.push(id);
+    }
   }
-  return false;
+  return answered;
 }
 
 function isOn(host: Host, nic: Nic, id: string): boolean {

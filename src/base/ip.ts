@@ -46,7 +46,7 @@ export function ipFamily(text: string): 4 | 6 {
 
 /** Returns whether the address is an IPv6 link-local one (fe80::/10). */
 export function isLinkLocal(address: string): boolean {
-  return /^fe[89ab][\da-f]:/i.test(address);
+  return address[4] === ':' && /^fe[89ab][\da-f]:/i.test(address);
 }
 
 /**
@@ -95,6 +95,8 @@ export function linkLocalAddressOfMac(mac: string): string {
  * match.
  */
 export function samePrefix(first: string, second: string, prefixLength: number): boolean {
+  const [v4, otherV4] = [ipv4Number(first), ipv4Number(second)];
+  if (v4 !== null && otherV4 !== null) return Math.clz32(v4 ^ otherV4) >= Math.min(32, prefixLength);
   const a = ipBytes(first);
   const b = ipBytes(second);
   if (a.length !== b.length) return false;
@@ -105,20 +107,25 @@ export function samePrefix(first: string, second: string, prefixLength: number):
   return true;
 }
 
-/**
- * Parses an IPv4 address, rejecting octets with a leading zero. It works digit by digit for speed, because the
- * simulator calls it for every frame and route.
- */
 function parseV4(text: string): Uint8Array | null {
-  const bytes = new Uint8Array(4);
-  let octet = 0;
+  const value = ipv4Number(text);
+  return value === null ? null : Uint8Array.of(value >> 24, value >> 16, value >> 8, value);
+}
+
+/**
+ * Returns the 32 bits of an IPv4 address, or null for other text, including octets with a leading zero. It works digit
+ * by digit for speed, because the simulator calls it for every frame and route.
+ */
+function ipv4Number(text: string): number | null {
+  let bits = 0;
+  let octets = 0;
   let digits = 0;
   let value = 0;
   for (let i = 0; i <= text.length; i++) {
     const code = i < text.length ? text.charCodeAt(i) : DOT;
     if (code === DOT) {
-      if (digits === 0 || octet > 3) return null;
-      bytes[octet++] = value;
+      if (digits === 0 || ++octets > 4) return null;
+      bits = (bits << 8) | value;
       digits = 0;
       value = 0;
       continue;
@@ -127,7 +134,7 @@ function parseV4(text: string): Uint8Array | null {
     value = value * 10 + code - DIGIT_0;
     if (++digits > 3 || value > 255) return null;
   }
-  return octet === 4 ? bytes : null;
+  return octets === 4 ? bits : null;
 }
 
 function parseV6(text: string): Uint8Array | null {

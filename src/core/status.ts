@@ -546,4 +546,9 @@ export interface PeerKeysStatus {
   spokenTo: string;
 }
 
+/** The parts of the status that show whether the cluster is still changing. */
+export interface ActivityStatus extends Pick<NodeStatus, 'nics' | 'nets' | 'peers' | 'membership' | 'gate'> {
+  packages: Pick<PackageStatus, 'name' | 'state' | 'node' | 'provider'>[];
+}
+
 export type BriefStatus = Pick<NodeStatus, 'alarms' | 'peers' | 'membership'>;

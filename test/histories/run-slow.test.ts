@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parseScenario } from '../../src/simulation/load.js';
+import { SIMULATOR_FLAGS } from '../../src/simulation/simulator-flags.js';
 import { compiledPathOf } from '../kit/compiled.js';
 import { directoryForTest } from '../kit/scoped-directory.js';
 import { LAST_RELEASE, whyReleasesUnavailable } from '../release.js';
-import { SIMULATOR_FLAGS } from '../simulator-flags.js';
 import { KNOWN_HARMS } from './known-harms.js';
 
 function run(...args: string[]) {

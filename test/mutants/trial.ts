@@ -4,8 +4,8 @@ import { spawn } from 'node:child_process';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { SIMULATOR_FLAGS } from '../../src/simulation/simulator-flags.js';
 import { createTempDirectory, removeDirectory } from '../kit/directory.js';
-import { SIMULATOR_FLAGS } from '../simulator-flags.js';
 import type { SeedResultLine, ExplorerRequest } from './subject.js';
 
 export interface ExplorerProcessOptions {

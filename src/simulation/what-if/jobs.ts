@@ -2,7 +2,7 @@
 
 import { setImmediate } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { serveWorkerTasks, runWorkerPool } from '../worker-pool.js';
+import { runWorkerPool } from '../worker-pool.js';
 import { runAuditCase, type AuditCaseResult, type AuditCase } from './audit-case.js';
 import type { WhatIfSituation } from './situation.js';
 
@@ -23,7 +23,8 @@ interface Answer {
   caseResult: AuditCaseResult;
 }
 
-const JOB = 'baton-audit-job';
+export const AUDIT_JOB = 'baton-audit-job';
+export const WORKER_SCRIPT = fileURLToPath(new URL('worker.js', import.meta.url));
 
 /** Simulates all cases and returns their results in the same order. */
 export async function runAuditCases(
@@ -43,10 +44,9 @@ export async function runAuditCases(
     return order === undefined ? null : { place: place++, situation, order };
   };
   if (jobs > 1) {
-    const script = fileURLToPath(import.meta.url);
     await runWorkerPool<WorkerTask, Answer>({
-      script,
-      name: JOB,
+      script: WORKER_SCRIPT,
+      name: AUDIT_JOB,
       jobs: Math.min(jobs, orders.length),
       next,
       onAnswer: recordResult,
@@ -54,7 +54,7 @@ export async function runAuditCases(
     });
   } else {
     for (let order = next(); order !== null && !signal?.aborted; order = next()) {
-      recordResult(await runTask(order));
+      recordResult(await runAuditTask(order));
       // Yield to the event loop, because the simulator never waits and the process would otherwise not notice Ctrl+C.
       await setImmediate();
     }
@@ -63,8 +63,6 @@ export async function runAuditCases(
   return caseResults;
 }
 
-async function runTask({ place, situation, order }: WorkerTask): Promise<Answer> {
+export async function runAuditTask({ place, situation, order }: WorkerTask): Promise<Answer> {
   return { place, caseResult: await runAuditCase(situation, order) };
 }
-
-serveWorkerTasks(JOB, runTask);

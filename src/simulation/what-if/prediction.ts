@@ -10,7 +10,8 @@ import { SimulationError } from './fault-error.js';
 import { isQualityAlarm } from './link-quality.js';
 import { buildSimulationModel } from './model.js';
 import { computeOutcome, type Outage, type SimulationOutcome } from './outcome.js';
-import { simulateFaults, type SimulationResult } from './simulation-run.js';
+import { rehearseFaults, type RehearsalOptions } from './rehearsals.js';
+import type { SimulationResult } from './simulation-run.js';
 import type { WhatIfSituation } from './situation.js';
 import { validateUserFault, type TimedFault } from './user-faults.js';
 
@@ -61,13 +62,6 @@ export interface FaultImpactPrediction {
   drill: ScenarioReport;
 }
 
-export interface PredictOptions {
-  rehearsals: number;
-  /** Called frequently with the number of the current run and its simulated time so far. */
-  onProgress?: (run: number, simulatedMs: Ms) => void;
-  signal?: AbortSignal;
-}
-
 /**
  * Simulates the faults. Throws a `FaultError` for a fault that does not apply to this cluster, and a `SimulationError`
  * if the simulator fails.
@@ -75,26 +69,17 @@ export interface PredictOptions {
 export async function predictFaultImpact(
   situation: WhatIfSituation,
   faults: readonly TimedFault[],
-  options: PredictOptions,
+  options: RehearsalOptions,
 ): Promise<FaultImpactPrediction> {
   for (const { fault } of faults) validateUserFault(situation, fault);
   const sortedFaults = [...faults].sort((a, b) => a.at - b.at);
-  const runs: SimulationResult[] = [];
-  for (let seed = 1; seed <= options.rehearsals; seed++) {
-    const result = await simulateFaults(situation, sortedFaults, {
-      seed,
-      onProgress: (simulatedMs) => options.onProgress?.(seed, simulatedMs),
-      ...(options.signal && { signal: options.signal }),
-    });
-    options.signal?.throwIfAborted();
-    if (result.report.broken !== undefined) {
-      throw new SimulationError(
-        sortedFaults.map(({ fault }) => fault),
-        result.report.broken,
-      );
-    }
-    runs.push(result);
-  }
+  const runs = await rehearseFaults(situation, sortedFaults, options);
+  const broken = runs.find(({ report }) => report.broken !== undefined)?.report.broken;
+  if (broken !== undefined)
+    throw new SimulationError(
+      sortedFaults.map(({ fault }) => fault),
+      broken,
+    );
   const outcomes = runs.map((one) => computeOutcome(situation, one));
   const [first] = runs;
   const { cluster, from, node } = situation;

@@ -9,7 +9,7 @@ import type { Cluster } from '../../base/cluster.js';
 import type { Ms } from '../../base/time.js';
 import { DISK_TEST_INTERVAL_MS } from '../../core/membership/peers/fitness-state.js';
 import { FAILBACK_TIMEOUTS } from '../../core/placement/policies/failback.js';
-import type { NodeStatus } from '../../core/status.js';
+import type { ActivityStatus } from '../../core/status.js';
 import { describeReason } from '../../render/wording/reasons.js';
 import { maxCheckDetectionMs } from '../invariant/bounds.js';
 import { presentPortFaults } from './bonds.js';
@@ -175,7 +175,7 @@ async function settle(
   let before = '';
   let since = from;
   while (lab.now() - from < SETTLES_WITHIN_MS + 10 * nodeTimeoutMs) {
-    const statuses = await Promise.all(nodes.map((node) => lab.status(node)));
+    const statuses = await Promise.all(nodes.map((node) => lab.activityStatus(node)));
     const now = JSON.stringify(statuses.map((status) => (status === null ? null : statusFingerprint(status))));
     const busy = statuses.some((status) => status === null || isBusy(status, awaited));
     if (busy || now !== before) since = lab.now();
@@ -186,7 +186,7 @@ async function settle(
   return false;
 }
 
-function isBusy({ nics, nets, membership, packages }: NodeStatus, awaited: readonly string[]): boolean {
+function isBusy({ nics, nets, membership, packages }: ActivityStatus, awaited: readonly string[]): boolean {
   if (nics.some(({ health }) => health === 'suspect') || nets.some(({ switching }) => switching)) return true;
   if (packages.some(({ state }) => state === 'starting' || state === 'halting')) return true;
   if (packages.some(({ provider }) => provider?.state === 'waiting')) return true;
@@ -196,7 +196,7 @@ function isBusy({ nics, nets, membership, packages }: NodeStatus, awaited: reado
   );
 }
 
-function statusFingerprint({ nics, nets, peers, membership, packages, gate }: NodeStatus): unknown {
+function statusFingerprint({ nics, nets, peers, membership, packages, gate }: ActivityStatus): unknown {
   return [
     nics.map(({ health, reason }) => [health, reason]),
     nets.map(({ carrier }) => carrier),

@@ -5,7 +5,7 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import type { Ms } from '../../../src/base/time.js';
 import { Namespace } from '../../drivers/linux/inside.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
@@ -29,6 +29,12 @@ type HostName = keyof typeof HOSTS;
 
 const isIpv6 = (address: string): boolean => address.includes(':');
 let sitesBuilt = 0;
+
+/** The setup of another lab can block this process for many seconds, after which timers run before the pipes are read. */
+async function sleepAndReadReplies(): Promise<void> {
+  await sleep(1000);
+  await setImmediate();
+}
 
 export class ManagerLab {
   readonly #site: Site;
@@ -172,7 +178,7 @@ export class ManagerLab {
   /** Returns what is still wrong at the time limit. A right state must last for a few seconds. */
   async #waitUntilRight(findWrong: () => Promise<string[]>, withinMs = SETTLE_MS): Promise<string[]> {
     const endMs = Date.now() + withinMs;
-    for (let rightTimes = 0; rightTimes < 3; await sleep(1000)) {
+    for (let rightTimes = 0; rightTimes < 3; await sleepAndReadReplies()) {
       const wrong = await findWrong();
       if (wrong.length > 0 && Date.now() > endMs) return wrong;
       rightTimes = wrong.length === 0 ? rightTimes + 1 : 0;

@@ -1,6 +1,7 @@
 /** One server of a site, with its cables. */
 
 import { execFile, spawnSync } from 'node:child_process';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import type { DebianMachine } from '../../deb/machine.js';
 import { Namespace } from '../../drivers/linux/inside.js';
@@ -13,6 +14,10 @@ import type { Nic, NodeName, Site } from './site.js';
 const LIST_STATE = 'ip -o address; for family in -4 -6; do ip $family -o route show table all; ip $family rule; done';
 /** These parts of a line change without a reason. */
 const VOLATILE = /^\d+: |\\.*valid_lft.*|expires -?\d+sec|nhid \d+|tentative|nodad/g;
+/** After a restart, systemd-networkd 252 renews a leased address without its metric, whether or not baton runs. */
+const METRIC_OF_LEASE = /(?<=inet 10\.77\.0\.\d\/24|proto kernel scope link src 10\.77\.0\.\d) metric 1024/;
+/** RFC 2131 section 4.1 limits the time between two attempts to 64 s. */
+const DHCP_BACK_OFF_MAX_MS = 70_000;
 
 export class Server {
   readonly node: NodeName;
@@ -25,6 +30,7 @@ export class Server {
   readonly #faulty = new Set<Nic>();
   readonly #commands: Promise<unknown>[] = [];
   #isBooting = false;
+  #awaitedLeases = 0;
 
   /** `id` is unique among the sites of this process, and `lan` is the namespace of the bridge `lan`. */
   constructor(id: string, node: NodeName, site: Site, lan: Namespace) {
@@ -49,7 +55,7 @@ export class Server {
         this.#changeCables(action.does, action.nics);
         break;
       case 'manager':
-        this.#start(MANAGER_COMMANDS[this.#site.manager][action.command]);
+        this.#commands.push(this.#runManager(action.command));
         break;
       case 'restart-daemon':
         this.#start('systemctl restart batond');
@@ -70,7 +76,9 @@ export class Server {
   /** Returns the addresses, routes and policy rules that do not mention a virtual IP. */
   async readState(): Promise<Set<string>> {
     const { stdout } = await promisify(execFile)('ip', ['netns', 'exec', this.space.name, 'sh', '-c', LIST_STATE]);
-    const lines = stdout.split('\n').map((line) => line.replace(VOLATILE, '').replace(/\s+/g, ' ').trim());
+    const lines = stdout
+      .split('\n')
+      .map((line) => line.replace(VOLATILE, '').replace(METRIC_OF_LEASE, '').replace(/\s+/g, ' ').trim());
     const isOwn = (line: string): boolean =>
       !line.includes('table local') && !VIRTUAL_IPS.some((it) => line.includes(it));
     return new Set(lines.filter(isOwn));
@@ -78,8 +86,7 @@ export class Server {
 
   /** Flap damping may keep the addresses on the standby for minutes, so an operator ends that. */
   async returnToPrimary(): Promise<void> {
-    const onStandby = `eth1 inet ${addressesOf(this.node)[0]}/`;
-    if (![...(await this.readState())].some((line) => line.startsWith(onStandby))) return;
+    if (!(await this.#hasOwnAddressOn('eth1'))) return;
     await this.machine.tryAsync('baton link switch --net public --to eth0');
     this.#recordEvent();
   }
@@ -101,6 +108,25 @@ export class Server {
     this.#commands.push(this.machine.tryAsync(command));
   }
 
+  /** A DHCP client that starts without a working cable backs off, so its node may be silent until it has a lease. */
+  async #runManager(command: 'restart' | 'reconfigure' | 'reload'): Promise<void> {
+    const { manager, ipv4 } = this.#site;
+    const awaitsLease = ipv4 === 'dhcp' && this.#faulty.has('eth0');
+    if (awaitsLease) this.#awaitedLeases++;
+    await this.machine.tryAsync(MANAGER_COMMANDS[manager][command]);
+    if (!awaitsLease) return;
+    while (this.#faulty.has('eth0')) await sleep(500);
+    const endMs = Date.now() + DHCP_BACK_OFF_MAX_MS;
+    while (!(await this.#hasOwnAddressOn('eth0')) && Date.now() < endMs) await sleep(500);
+    this.#awaitedLeases--;
+    this.#recordEvent();
+  }
+
+  async #hasOwnAddressOn(nic: Nic): Promise<boolean> {
+    const start = `${nic} inet ${addressesOf(this.node)[0]}/`;
+    return [...(await this.readState())].some((line) => line.startsWith(start));
+  }
+
   /** The network namespace outlives the machine, so it is cleared as the kernel's state would be. */
   async #reboot(): Promise<void> {
     this.#isBooting = true;
@@ -113,7 +139,8 @@ export class Server {
   }
 
   #recordEvent(): void {
-    const isConnected = !this.#isBooting && nicsOf(this.#site).some((nic) => !this.#faulty.has(nic));
+    const isStarting = this.#isBooting || this.#awaitedLeases > 0;
+    const isConnected = !isStarting && nicsOf(this.#site).some((nic) => !this.#faulty.has(nic));
     this.events.push({ atMs: Date.now(), node: this.node, isConnected });
   }
 }

@@ -11,11 +11,11 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { SIMULATOR_FLAGS } from '../../../src/simulation/simulator-flags.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import { MutantBuilder } from '../../mutants/build.js';
 import type { SeedResultLine, ExplorerRequest } from '../../mutants/subject.js';
 import { repetitions } from '../../repetitions.js';
-import { SIMULATOR_FLAGS } from '../../simulator-flags.js';
 
 /** Each is a minute or so of virtual time, twice. All 200: `BATON_REPEAT=10`. */
 const SEEDS = repetitions(20);

@@ -16,6 +16,7 @@ import type { RecordedInput } from '../../../src/core/io/recording.js';
 import { listScenarios, parseScenario, scenarioPath } from '../../../src/simulation/load.js';
 import { openRecording } from '../../../src/simulation/replay/recording-file.js';
 import { replayRecordings } from '../../../src/simulation/replay/replay.js';
+import { SIMULATOR_FLAGS } from '../../../src/simulation/simulator-flags.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 import {
   buildLastRelease,
@@ -26,7 +27,6 @@ import {
 } from '../../release.js';
 import { repetitions } from '../../repetitions.js';
 import { inSeededOrder } from '../../sample.js';
-import { SIMULATOR_FLAGS } from '../../simulator-flags.js';
 
 const RECORDING_TIMEOUT_MS = 3_600_000;
 

@@ -87,6 +87,7 @@ export function findFloatingAddressOn(
 
 /** Returns the `id` of the virtual IP on this interface, or the address itself if it is not one there. */
 export function addressIdOn(config: NodeConfig, nic: string, address: string): string {
+  if (!isLinkLocal(address)) return address;
   return findFloatingAddressOn(config, nic, address)?.id ?? address;
 }
 

@@ -14,7 +14,7 @@ export function providerStatus(
   provider: ProviderState | undefined,
   { peers }: MembershipState,
   now: Ms,
-  { name, node, state }: PackageStatus,
+  { name, node, state }: Pick<PackageStatus, 'name' | 'node' | 'state'>,
 ): ProviderStatus | undefined {
   if (findPackage(env.cluster, name)?.providerAddresses === undefined) return undefined;
   const job = node === env.self.name ? env.jobs[name] : peers[node ?? '']?.header?.jobs[name];
