@@ -2,18 +2,12 @@
 
 import { existsSync, statSync } from 'node:fs';
 import { isAbsolute, join } from 'node:path';
+import { filter } from 'minimatch';
 import { listDirectoryOrEmpty } from '../../../host/host-files.js';
 import type { Count } from './limits.js';
 
-const PATTERN_ELEMENT = /\\.|\[[!^]?\]?(?:\[:\w+:\]|[^\]])*\]|./gs;
-const CHARACTER_CLASSES: Readonly<Record<string, string>> = {
-  alnum: 'A-Za-z0-9',
-  alpha: 'A-Za-z',
-  digit: '0-9',
-  lower: 'a-z',
-  upper: 'A-Z',
-  xdigit: '0-9A-Fa-f',
-};
+/** glob(3) has none of the extensions of a shell. Braces are expanded first, because they determine the order. */
+const PLAIN_GLOB = { nobrace: true, nocomment: true, noext: true, noglobstar: true, nonegate: true };
 
 export function hasWildcards(pattern: string): boolean {
   return /[*?[{]/.test(pattern);
@@ -45,35 +39,5 @@ function matchingEntries(parent: string, part: string, count: Count): string[] {
   if (!hasWildcards(part)) return [join(parent, part)];
   const names = listDirectoryOrEmpty(parent);
   count('directory entries to search', names.length);
-  const elements = part.match(PATTERN_ELEMENT)!.map(compileElement);
-  return names
-    .filter((name) => (part.startsWith('.') || !name.startsWith('.')) && matches(name, elements))
-    .map((name) => join(parent, name));
-}
-
-type PatternElement = '*' | ((character: string) => boolean);
-
-function compileElement(element: string): PatternElement {
-  if (element === '*') return element;
-  if (element === '?') return () => true;
-  if (!/^\[.+\]$/s.test(element)) return (character) => character === element.at(-1);
-  const isNegated = /^\[[!^]/.test(element);
-  const set = element
-    .slice(isNegated ? 2 : 1, -1)
-    .replace(/\[:(\w+):\]/g, (_, name: string) => CHARACTER_CLASSES[name] ?? '');
-  const ranges = set.match(/.-.|./gs) ?? [];
-  return (character) => ranges.some((range) => range[0]! <= character && character <= range.at(-1)!) !== isNegated;
-}
-
-/** Backtracks only to the last `*`. A regular expression could take exponential time. */
-function matches(name: string, elements: readonly PatternElement[]): boolean {
-  let [i, next, lastStar, starEnd] = [0, 0, -1, 0];
-  while (i < name.length) {
-    const element = elements[next];
-    if (element === '*') [lastStar, starEnd] = [next++, i];
-    else if (element?.(name[i]!)) [i, next] = [i + 1, next + 1];
-    else if (lastStar < 0) return false;
-    else [i, next] = [++starEnd, lastStar + 1];
-  }
-  return elements.slice(next).every((element) => element === '*');
+  return names.filter(filter(part, PLAIN_GLOB)).map((name) => join(parent, name));
 }
