@@ -88,7 +88,9 @@ export class CompanionSupervisor {
     const assignment = this.#assignment;
     if (assignment === null) return;
     // NOTIFY_SOCKET is removed so that nothing the companion starts can notify systemd on batond's behalf.
-    const child = fork(PROGRAM, [], { env: { ...process.env, NOTIFY_SOCKET: undefined }, execArgv: SMALL_HEAP_FLAGS });
+    const env = { ...process.env, NOTIFY_SOCKET: undefined };
+    // In a session of its own, the companion does not share batond's raised CPU share.
+    const child = fork(PROGRAM, [], { env, execArgv: SMALL_HEAP_FLAGS, detached: true });
     this.#child = child;
     const ended = (how: string): void => {
       if (this.#child !== child) return;
