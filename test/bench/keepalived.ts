@@ -44,6 +44,7 @@ export interface KeepalivedNodeOptions {
   tracking?: KeepalivedTracking | undefined;
   /** Further lines of the VRRP instance. */
   settings?: string;
+  isRealTime?: boolean;
 }
 
 /** Returns an installation hint if keepalived is missing, or null if it is installed. */
@@ -143,6 +144,7 @@ export class Keepalived {
     const excluded = this.#addresses.filter((text) => !advertised.includes(text));
     return `global_defs {
   vrrp_version 3
+  ${this.#place.isRealTime ? 'vrrp_rt_priority 10' : ''}
 }
 track_file weight {
   file ${this.#weight}

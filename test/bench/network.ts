@@ -86,6 +86,7 @@ export interface TakeoverTiming {
   cluster: string | Record<string, string>;
   /** Seconds between keepalived's advertisements. */
   keepalivedS: number;
+  isKeepalivedRealTime?: true;
 }
 
 export function floatingAddresses(count: number): string[] {

@@ -12,6 +12,7 @@ import { UsageError, type Bench } from './bench.js';
 import { bondPortsBench } from './bond-ports.js';
 import { bondSocketsBench } from './bond-sockets.js';
 import { busyHostBench } from './busy-host.js';
+import { commandsBench } from './commands/bench.js';
 import { connectionsBench } from './connections.js';
 import { webConsoleBench } from './console.js';
 import { crashBench } from './crash.js';
@@ -68,6 +69,7 @@ const BENCHES: Record<string, Bench> = {
   'busy-host': busyHostBench,
   frames: framesBench,
   console: webConsoleBench,
+  commands: commandsBench,
   programs: programsBench,
   storage: storageBench,
   nfs: nfsBench,

@@ -14,7 +14,6 @@ import { floatingAddresses } from './network.js';
 import { startBenchCluster, waitUntilAddressesStable } from './takeover.js';
 
 const POLL_INTERVAL_MS = 20;
-const STRESS: Fault = { fault: 'cpu-busy', processes: 4 };
 
 export interface FalseFailoverFigures {
   program: 'baton' | 'keepalived';
@@ -67,7 +66,9 @@ export async function measureFalseFailovers(
   idleS: number,
   stressS: number,
   say: (line: string) => void,
+  busyPrograms = 4,
 ): Promise<FalseFailoverFigures> {
+  const stress: Fault = { fault: 'cpu-busy', processes: busyPrograms };
   const figures: FalseFailoverFigures = {
     program,
     timing: timing.name,
@@ -89,9 +90,9 @@ export async function measureFalseFailovers(
     figures.idleMoves = await movesDuring(lab, idleS);
     figures.cpuPercent = ((cpu() - before.cpu) / ((performance.now() - before.at) / 1000)) * 100;
     figures.rssMb = pids.reduce((sum, pid) => sum + rssMb(pid), 0);
-    await lab.injectFault(STRESS);
+    await lab.injectFault(stress);
     figures.stressMoves = await movesDuring(lab, stressS);
-    await lab.clearFault(STRESS);
+    await lab.clearFault(stress);
     figures.twoHoldersMs = lab.overlaps().reduce((sum, { fromMs, toMs }) => sum + toMs - fromMs, 0);
   } catch (error) {
     figures.failure = error instanceof Error ? error.message : String(error);

@@ -28,10 +28,11 @@ const OPTIONS = {
   ipv6: { type: 'boolean' },
   idle: { type: 'string' },
   stress: { type: 'string' },
+  busy: { type: 'string' },
   json: { type: 'boolean' },
 } as const;
 const PARTS = [...FAILOVER_TRIGGERS, 'steadiness'] as const;
-const TIMINGS = ['default', '1s', '200ms', '60ms'] as const;
+const TIMINGS = ['default', '1s', '200ms', '60ms', 'tuned'] as const;
 const PROGRAMS = ['baton', 'keepalived'] as const;
 const PLANNED_MS = 10;
 
@@ -42,7 +43,11 @@ function read(words: readonly string[]) {
     const [quorum, ...more] = parseChoiceOption('quorum', values.quorum ?? QUORUMS[0], QUORUMS);
     if (more.length > 0) throw new UsageError('--quorum takes one value');
     return {
-      setup: { quorum: quorum!, isCoordinator: values.coordinator ?? false },
+      setup: {
+        quorum: quorum!,
+        isCoordinator: values.coordinator ?? false,
+        ...(values.busy !== undefined && { busyPrograms: parseCountOption('busy', values.busy, 1) }),
+      },
       programs: parseChoiceOption('program', values.program, PROGRAMS),
       runs: parseCountOption('runs', values.runs, 5),
       parts: parseChoiceOption('only', values.only, PARTS),
@@ -58,7 +63,7 @@ function read(words: readonly string[]) {
 }
 
 export const takeoverBench: Bench = {
-  usage: `[--runs N] [--only ${PARTS.join(',')}] [--timing ${TIMINGS.join(',')}] [--quorum ${QUORUMS.join('|')}] [--coordinator] [--program ${PROGRAMS.join(',')}] [--addresses 1,100,500] [--ipv6] [--idle S] [--stress S] [--json]`,
+  usage: `[--runs N] [--only ${PARTS.join(',')}] [--timing ${TIMINGS.join(',')}] [--quorum ${QUORUMS.join('|')}] [--coordinator] [--program ${PROGRAMS.join(',')}] [--addresses 1,100,500] [--ipv6] [--idle S] [--stress S] [--busy PROGRAMS] [--json]`,
   async run(words, say) {
     const { setup, programs, runs, parts, timing, addressSets, idleS, stressS } = read(words);
     const refusal = whyKeepalivedUnavailable();
@@ -75,7 +80,7 @@ export const takeoverBench: Bench = {
       }
       if (parts.includes('steadiness')) {
         for (const program of programs) {
-          steadiness.push(await measureFalseFailovers(program, each, idleS, stressS, say));
+          steadiness.push(await measureFalseFailovers(program, each, idleS, stressS, say, setup.busyPrograms));
         }
       }
     }
@@ -133,7 +138,7 @@ function showSteadiness(all: readonly FalseFailoverFigures[]): string[] {
     figures.cpuPercent.toFixed(2),
     figures.rssMb.toFixed(0),
   ]);
-  return ['', 'Nothing fails: idle, then 4 busy loops', '', ...formatBenchTable([head, ...rows])];
+  return ['', 'Nothing fails: idle, then with busy programs', '', ...formatBenchTable([head, ...rows])];
 }
 
 const nameOf = ({ program, blow, timing, addresses }: TakeoverFigures): string =>
@@ -159,7 +164,7 @@ function missedTakeovers(all: readonly TakeoverFigures[]): string[] {
     if ((figures.blow === 'power-off' || figures.blow === 'links-lost') && figures.addresses === 1) {
       const budget = figures.detectionMs + POWER_OFF_OVER_MS;
       promise(outage <= budget, `outage ${outage.toFixed(1)} ms, budget ${budget} ms`);
-      if (keepalivedMs !== undefined && figures.timing !== 'own default') {
+      if (keepalivedMs !== undefined && !['own default', 'tuned'].includes(figures.timing)) {
         promise(outage <= keepalivedMs, `outage ${outage.toFixed(1)} ms, keepalived ${keepalivedMs.toFixed(1)} ms`);
       }
     }

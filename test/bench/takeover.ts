@@ -33,6 +33,8 @@ export interface TakeoverSetup {
   quorum: (typeof QUORUMS)[number];
   /** Whether the active node must be the coordinator at each fault, so that the failover includes an election. */
   isCoordinator: boolean;
+  /** The number of programs that keep the processors busy during the faults. */
+  busyPrograms?: number;
 }
 
 const DEFAULT_SETUP: TakeoverSetup = { quorum: 'three-nodes', isCoordinator: false };
@@ -86,14 +88,17 @@ export interface TakeoverFigures {
   failures: string[];
 }
 
-export function startBenchCluster(
+export async function startBenchCluster(
   program: 'baton' | 'keepalived',
   timing: TakeoverTiming,
   addresses: readonly string[],
   setup = DEFAULT_SETUP,
 ): Promise<BenchCluster> {
-  if (program === 'baton') return startBatonCluster(timing, addresses, undefined, setup);
-  return startKeepalivedCluster(timing, addresses, nodesOf(setup));
+  if (program === 'keepalived') return startKeepalivedCluster(timing, addresses, nodesOf(setup));
+  const cluster = await startBatonCluster(timing, addresses, undefined, setup);
+  // With a short timeout, the package is placed before the preferred node has started.
+  await cluster.repair('planned-move');
+  return cluster;
 }
 
 const nodesOf = ({ quorum }: TakeoverSetup): string[] => [HOME, 'beta', ...(quorum === 'three-nodes' ? ['gamma'] : [])];
@@ -214,7 +219,11 @@ async function startKeepalivedCluster(
   const folder = createTempDirectory('bench-keepalived');
   const nodes = names.map((node, rank) => {
     const place = { node, namespace: lab.namespaceOf(node), folder: join(folder, node), rank };
-    return new Keepalived(place, timing.keepalivedS, addresses);
+    return new Keepalived(
+      { ...place, isRealTime: timing.isKeepalivedRealTime === true },
+      timing.keepalivedS,
+      addresses,
+    );
   });
   const [home] = nodes as [Keepalived];
   lab.begin();
@@ -332,6 +341,20 @@ export async function runFailoverOnce(
   await contender.repair(trigger);
 }
 
+/** The busy programs end before the repair, because they would starve its commands. */
+async function runFailoverUnderLoad(
+  contender: BenchCluster,
+  figures: TakeoverFigures,
+  addresses: readonly string[],
+  processes: number | undefined,
+): Promise<void> {
+  if (processes === undefined) return runFailoverOnce(contender, figures, addresses);
+  const load = { fault: 'cpu-busy', processes } as const;
+  await waitUntilAddressesStable(contender.lab, addresses);
+  await contender.lab.injectFault(load);
+  await runFailoverOnce(contender, figures, addresses, () => contender.lab.clearFault(load));
+}
+
 /**
  * Returns a timeline that helps to explain a slow run: the client's gaps, with similar ones grouped, merged with the
  * nodes' event logs.
@@ -383,7 +406,7 @@ export async function measureTakeovers(
       for (let run = 1; run <= runs; run++) {
         figures.runs++;
         const from = contender.lab.now();
-        await runFailoverOnce(contender, figures, addresses).catch((error: unknown) =>
+        await runFailoverUnderLoad(contender, figures, addresses, setup.busyPrograms).catch((error: unknown) =>
           figures.failures.push(`run ${run}: ${error instanceof Error ? error.message : String(error)}`),
         );
         const last = figures.outagesMs.at(-1)?.toFixed(1) ?? 'none';
@@ -414,6 +437,13 @@ export function takeoverTimings(): TakeoverTiming[] {
       nodeTimeoutMs: 60,
       cluster: { poll: '20ms', carrierPoll: '10ms', heartbeat: '10ms', nodeTimeout: '60ms', margin: '15ms' },
       keepalivedS: advertIntervalSeconds(60),
+    },
+    {
+      name: 'tuned',
+      nodeTimeoutMs: 100,
+      cluster: { nodeTimeout: '100ms', heartbeat: '10ms', margin: '20ms' },
+      keepalivedS: advertIntervalSeconds(0),
+      isKeepalivedRealTime: true,
     },
   ];
 }
