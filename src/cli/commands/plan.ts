@@ -8,6 +8,9 @@ import { planConfigChange, whyConfigPlanIsBlocked, type ConfigChangePlan } from 
 import { SimulationProgress } from '../simulation-progress.js';
 import { readClusterFileToApply } from '../trusted-file.js';
 
+/** No change waits for this command, so it allows for the largest supported cluster on a busy host. */
+const REHEARSAL_LIMIT_MS = 300_000;
+
 export default class Plan extends BatonCommand {
   static override summary = 'Preview the effect of applying a configuration file';
   static override description =
@@ -30,8 +33,9 @@ export default class Plan extends BatonCommand {
     const paint = colorizerFor(process.stdout);
     const progress = new SimulationProgress(this.jsonEnabled());
     progress.show('Checking the configuration on every node');
+    const options = { ...flags, triesCommands: false, rehearsalLimitMs: REHEARSAL_LIMIT_MS };
     const plan = await this.withDaemon(flags['run-dir'], (control) =>
-      planConfigChange(control, name, file, { ...flags, triesCommands: false }, (text) => progress.show(text)),
+      planConfigChange(control, name, file, options, (text) => progress.show(text)),
     ).finally(() => progress.end());
     for (const warning of file.warnings) this.log(`${paint.warn('warning')} ${formatConfigProblem(name, warning)}`);
     for (const line of changePlanText(plan, paint)) this.log(line);

@@ -24,7 +24,7 @@ export interface AddressImpact {
   outageMs: Ms | null;
 }
 
-/** The real time after which the simulation is abandoned, so that it cannot hold up a change to a large cluster. */
+/** By default, the simulation is abandoned after this real time, so that it cannot hold up a change to a large cluster. */
 const TIME_LIMIT_MS: Ms = 20_000;
 const APPLY = 'apply next --cold';
 
@@ -37,12 +37,13 @@ export async function simulateConfigChange(
   next: WhatIfSituation,
   moves: readonly string[][],
   onProgress?: (text: string) => void,
+  limitMs = TIME_LIMIT_MS,
 ): Promise<AddressImpact[]> {
   const startedAt = performance.now();
-  const limit = `${TIME_LIMIT_MS / 1000} s`;
+  const limit = `${limitMs / 1000} s`;
   const lab = createSimulator(1, () => {
     const elapsedMs = performance.now() - startedAt;
-    if (elapsedMs > TIME_LIMIT_MS) throw new Error(`the simulation did not finish within its limit of ${limit}`);
+    if (elapsedMs > limitMs) throw new Error(`the simulation did not finish within its limit of ${limit}`);
     onProgress?.(`Simulating the change (${Math.floor(elapsedMs / 1000)} s of at most ${limit})`);
   });
   const [before, after] = [floatingAddressMap(now.cluster), floatingAddressMap(next.cluster)];

@@ -43,6 +43,7 @@ test.each([false, true])(
       now += 2000;
     });
     await expect(simulation).rejects.toThrow('did not finish within its limit of 20 s');
+    await expect(simulateConfigChange(situation, situation, [], () => (now += 2000), 1e9)).resolves.not.toEqual([]);
     const lines = [4, 8, 12, 16, 20].map((seconds) => [`Simulating the change (${seconds} s of at most 20 s)`]);
     expect(write.mock.calls).toEqual(isJson ? [] : lines);
   },
