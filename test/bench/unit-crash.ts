@@ -14,9 +14,12 @@ const OPTIONS = { runs: { type: 'string' }, only: { type: 'string' }, json: { ty
 /** The kills are spread evenly over `phasesMs`, which is the interval at which the setup looks for a crash. */
 const SETUPS = {
   baton: { title: 'baton', phasesMs: 250 },
+  'baton-restart': { title: 'baton, with Restart=on-failure', phasesMs: 250 },
   'pacemaker-10s': { title: 'Pacemaker, monitor every 10 s', phasesMs: 10_000 },
   'pacemaker-1s': { title: 'Pacemaker, monitor every 1 s', phasesMs: 1000 },
 };
+const ADD_RESTART = `mkdir /run/systemd/system/nginx.service.d
+printf '[Service]\\nRestart=on-failure\\n' > /run/systemd/system/nginx.service.d/restart.conf`;
 const BUDGET_MS = 1000;
 const SETTLE_MS = 3000;
 
@@ -29,6 +32,8 @@ async function measureOutage(site: WebSiteFixture, setup: Setup, phase: number):
   await buildNginxCluster(site, { systemd: 'nginx.service' });
   if (setup === 'baton') {
     await site.start(PREPARE_DEBIAN_NGINX);
+  } else if (setup === 'baton-restart') {
+    await site.start(`${PREPARE_DEBIAN_NGINX}\n${ADD_RESTART}`);
   } else {
     await bootPacemaker(site, phasesMs / 1000);
     await site.startClient();
@@ -37,7 +42,10 @@ async function measureOutage(site: WebSiteFixture, setup: Setup, phase: number):
     );
   }
   await sleep(SETTLE_MS + phase * phasesMs);
-  return (await site.measure('beta', () => runOnNode(site, 'alpha', KILL_NGINX))).outage;
+  const servedBy = setup === 'baton-restart' ? 'alpha' : 'beta';
+  // The workers of nginx still answer for a moment after the kill.
+  const crash = (): Promise<void> => runOnNode(site, 'alpha', KILL_NGINX).then(() => sleep(SETTLE_MS));
+  return (await site.measure(servedBy, crash)).outage;
 }
 
 export const unitCrashBench: Bench = {
@@ -49,7 +57,7 @@ export const unitCrashBench: Bench = {
     const refusal =
       missingProgramHint('nginx', 'nginx-light') ??
       (hasSystemd ? null : 'needs control groups v2, and systemd: apt-get install systemd') ??
-      (setups.some((setup) => setup !== 'baton') ? whyPacemakerUnavailable() : null);
+      (setups.some((setup) => setup.startsWith('pacemaker')) ? whyPacemakerUnavailable() : null);
     if (refusal !== null) throw new UsageError(refusal);
     const outagesMs: Partial<Record<Setup, number[]>> = {};
     for (const setup of setups) {

@@ -75,11 +75,12 @@ export async function predictFaultImpact(
   const sortedFaults = [...faults].sort((a, b) => a.at - b.at);
   const runs = await rehearseFaults(situation, sortedFaults, options);
   const broken = runs.find(({ report }) => report.broken !== undefined)?.report.broken;
-  if (broken !== undefined)
+  if (broken !== undefined) {
     throw new SimulationError(
       sortedFaults.map(({ fault }) => fault),
       broken,
     );
+  }
   const outcomes = runs.map((one) => computeOutcome(situation, one));
   const [first] = runs;
   const { cluster, from, node } = situation;

@@ -64,8 +64,9 @@ export const commandsBench: Bench = {
     const skipped = options.skip?.split(',') ?? [];
     const invocations = INVOCATIONS.filter(({ line }) => !skipped.some((command) => line.startsWith(command)));
     const bySize: Record<string, Record<string, Timing>> = {};
-    for (const size of sizes)
+    for (const size of sizes) {
       bySize[size] = await measure(SITE_SIZES[size], invocations, (line) => say(`${size}: ${line}`));
+    }
     const names = new Set(Object.values(bySize).flatMap((timings) => Object.keys(timings)));
     const rows = [...names].map((name) => [name, ...sizes.map((size) => bySize[size]![name]?.ms.toFixed(0) ?? '')]);
     return {
