@@ -142,11 +142,10 @@ describe.skipIf(reason !== null)(`the MariaDB recipe ${reason ?? ''}`, { timeout
 
   test('a primary that crashes while DDL waits behind another write starts again', RELEASE, async () => {
     const [primary, replica] = await begin();
+    // The DDL reaches the binary log only if exactly one write waits before it.
+    await pair.clients.stop();
     await pair.inject('shutdown', replica);
     await waitForOutput(replica, 'systemctl is-active mariadb', /^inactive/);
-    await pair.clients.stop();
-    await pair.inject('isolate', primary);
-    await pair.sql(primary, 'SET GLOBAL rpl_semi_sync_master_enabled = 1');
     const { result } = await startWaitingWrite(primary, 'before-ddl');
     const ddl = primary.tryAsync('mariadb -e "CREATE TABLE app.waiting (id int)"');
     await waitForSession(primary, /Writing to binlog/);
