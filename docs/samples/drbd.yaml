@@ -17,6 +17,9 @@ packages:
   data:
     nodes: [alpha, beta]
     exclusive: true
+    checks:
+      # This check is not required, so it can neither stop the primary nor keep the package from starting.
+      - { command: [/usr/local/sbin/baton-drbd, check, data], every: 5s, timeout: 20s, fall: 2, rise: 1 }
     resources:
       - name: drbd
         exec:

@@ -18,6 +18,8 @@ import type { VirtualMachine } from './machine.js';
 
 const KEY = 'ba'.repeat(32);
 const NODES = ['alpha', 'beta'];
+/** The line that a node logs when its own check fails. */
+const CHECK_FAILED = /no current copy|no answer within|timed out after/;
 
 const read = (path: string): string => readFileSync(new URL(path, packageRoot()), 'utf8');
 
@@ -70,6 +72,8 @@ async function runRecipe(machine: VirtualMachine, report: (what: string) => void
     (await machine.runOrThrow(commands.map((command) => `drbd-lab ${command}`).join(' && '))).trim();
   const assertServes = async (node: string, lines: string[]): Promise<void> =>
     assert.deepEqual((await lab(`await is_serving ${node}`, `on ${node} cat /srv/data/file`)).split('\n'), lines);
+  const assertCheckNeverFailed = async (node: string): Promise<void> =>
+    assert.doesNotMatch(await machine.runOrThrow(`cat /lab/${node}/log`), CHECK_FAILED);
   const boot = (node: string): Promise<string> =>
     lab('restore_replication', `power_on ${node}`, `start_drbd ${node}`, `start_batond ${node}`, 'await is_in_sync');
 
@@ -86,6 +90,7 @@ async function runRecipe(machine: VirtualMachine, report: (what: string) => void
   await lab('append beta failover', 'isolate beta');
   await assertServes('alpha', ['move', 'failover']);
   await lab('is_off beta', 'append alpha alone');
+  await assertCheckNeverFailed('beta');
   await boot('beta');
   await lab('on alpha baton node run beta');
   report('a failover keeps the data, and the fenced node catches up');
@@ -103,10 +108,20 @@ async function runRecipe(machine: VirtualMachine, report: (what: string) => void
 
   await lab('on beta drbdadm disconnect data', 'append alpha outdated');
   assert.match(await lab('on beta drbdadm dstate data'), /^Outdated\//);
-  await machine.run('drbd-lab on alpha baton package move data --to beta');
-  await lab('await grep -q "no current copy" /lab/beta/log');
-  await assertServes('alpha', ['move', 'failover', 'alone', 'unreplicated', 'outdated']);
-  report('an outdated replica is not promoted, and the package returns');
+  await lab('await status_says beta "printed on beta: This node has no current copy"');
+  assert.match(await machine.runOrThrow('cat /lab/beta/log'), CHECK_FAILED);
+  await lab('await status_says alpha "baton-drbd fails on beta"');
+  assert.notEqual((await machine.run('drbd-lab on alpha baton package move data --to beta')).code, 0);
+  assert.notEqual((await machine.run('drbd-lab on beta /usr/local/sbin/baton-drbd start data')).code, 0);
+  const written = ['move', 'failover', 'alone', 'unreplicated', 'outdated'];
+  await assertServes('alpha', written);
+  report('an outdated replica is neither ready nor promoted');
+
+  await lab('power_off beta', 'power_off alpha', 'restore_replication', 'power_on alpha', 'start_drbd alpha');
+  await lab('start_batond alpha');
+  await assertServes('alpha', written);
+  await assertCheckNeverFailed('alpha');
+  report('the check never fails on the node with the current data, and does not block its boot');
 
   assert.deepEqual(primariesOverTime(await machine.runOrThrow('cat /lab/events')), ['alpha', 'beta', 'alpha']);
 }
