@@ -30,6 +30,7 @@ export const SITE_SIZES = {
 export const FIRST_NODE = 'node0';
 export const SPARE_HOST = 'spare';
 const GATEWAY = '10.77.0.254';
+const SECOND_TARGET = '10.77.0.253';
 const SPARE_ADDRESS = '10.77.0.200';
 const ALIVE_EVERY_MS = 15 * 60_000;
 
@@ -76,7 +77,7 @@ async function storeYearOfHistory(stateDir: string, nics: number): Promise<void>
 /** Writes a changed configuration, and an `ssh` that runs its command on the first node. */
 function writeScratchFiles(lab: NamespacesLab, size: SiteSize, scratch: string): void {
   const [first, spare] = [FIRST_NODE, SPARE_HOST].map((host) => resolve(lab.pathOf(host, '.')));
-  const next = { key: lab.pathOf(FIRST_NODE, 'cluster.key'), ...clusterOf(size, [GATEWAY, SPARE_ADDRESS]) };
+  const next = { key: lab.pathOf(FIRST_NODE, 'cluster.key'), ...clusterOf(size, [GATEWAY, SECOND_TARGET]) };
   writeFileSync(join(scratch, 'next.yaml'), stringify(next, { aliasDuplicateObjects: false }));
   const baton = `#!/bin/sh\nexec '${process.execPath}' '${batonExecutablePath()}' "$@"\n`;
   writeFileSync(join(scratch, 'baton'), baton, { mode: 0o755 });
@@ -94,7 +95,7 @@ export async function startSite(lab: NamespacesLab, size: SiteSize, scratch: str
     topology: {
       switches: ['left'],
       nodes: Object.fromEntries([...nodes, SPARE_HOST].map((name) => [name, { eth0: 'left', eth1: 'left' }])),
-      clients: { router: { switch: 'left', addresses: [`${GATEWAY}/16`] } },
+      clients: { router: { switch: 'left', addresses: [`${GATEWAY}/16`, `${SECOND_TARGET}/16`] } },
     },
     cluster: clusterOf(size, [GATEWAY]),
     steps: [],
