@@ -38,7 +38,7 @@ beforeAll(async () => {
   });
 });
 
-function planWith(quorum: boolean, more: Partial<NodeStatus> = {}): Promise<ConfigChangePlan> {
+function planWith(quorum: boolean, more: Partial<NodeStatus> = {}, verdicts = {}): Promise<ConfigChangePlan> {
   const status: NodeStatus = {
     ...emptyNodeStatus,
     peers: [{ node: 'beta', health: 'alive', since: 0 }],
@@ -57,7 +57,7 @@ function planWith(quorum: boolean, more: Partial<NodeStatus> = {}): Promise<Conf
   const control = {
     clusterFile: () => Promise.resolve({ path: 'cluster.yaml', text: EDITED }),
     status: () => Promise.resolve({ status }),
-    file: () => Promise.resolve({ ok: true, text: '', data: { verdicts: {}, away: [] } }),
+    file: () => Promise.resolve({ ok: true, text: '', data: { verdicts, away: [] } }),
   } as unknown as Control;
   const options = { 'run-dir': '', 'state-dir': stateDir, rehearsal: false, triesCommands: false };
   return planConfigChange(control, 'cluster.yaml', parseClusterFile(EDITED, 'cluster.yaml'), options);
@@ -130,4 +130,17 @@ test('a change of the log is not simulated, and its plan still lists the address
   const { addresses } = await planConfigChange(control, 'cluster.yaml', next, options, (text) => progress.push(text));
   expect(progress).toEqual([]);
   expect(addresses).toEqual([{ address: '10.77.0.100', from: place, to: place, outageMs: 0 }]);
+});
+
+test('baton plan names the programs that the daemon would restart, although the redacted files are equal', async () => {
+  const packages = [
+    { name: 'web', state: 'running', node: 'alpha', addresses: [] },
+  ] as unknown as NodeStatus['packages'];
+  const programs = { web: { stopped: ['db', 'old'], started: ['db'] } };
+  const plan = await planWith(true, { alarms: [], packages }, { alpha: { problems: [], warnings: [], programs } });
+  const place = { package: 'web', node: 'alpha' };
+  const addresses = [{ address: '10.77.0.111', from: place, to: place, outageMs: 0 }];
+  const text = changePlanText({ ...plan, addresses }, noColors).join('\n');
+  expect(text).toContain('In package web, baton will stop old, and restart db.');
+  expect(text).toMatch(/10\.77\.0\.111 .*depends on its programs/);
 });

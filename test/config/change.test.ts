@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
+import type { Cluster } from '../../src/base/cluster.js';
 import { computeConfigChange, whyChangeIsRefused } from '../../src/config/change.js';
 import { diffConfigs } from '../../src/config/difference.js';
 import { parseCluster } from '../../src/config/parse.js';
@@ -107,4 +108,48 @@ test('a configuration diff names each changed key, and for a list the changed me
     { at: 'packages.db', from: 1, to: 2 },
     { at: 'port', to: 1 },
   ]);
+});
+
+describe('the programs that a change stops and starts', () => {
+  const program = (name: string, argument: string, more = {}) => ({
+    name,
+    service: [`/bin/${name}`, argument],
+    ...more,
+  });
+  const changes = (before: object[], after: object[]) =>
+    computeConfigChange(
+      ...([before, after].map((programs) =>
+        fileWith({ packages: { web: { ...on(at(100), ...programs), exclusive: false } } }),
+      ) as [Cluster, Cluster]),
+    ).programs;
+  const [db, app] = [program('db', '1'), program('app', '1')];
+  const late = program('late', '1', { deferred: true });
+
+  test.each([
+    { why: 'nothing changes', before: [db, app], after: [db, app], stopped: [], started: [] },
+    {
+      why: 'an argument changes',
+      before: [db, app],
+      after: [db, program('app', '2')],
+      stopped: ['app'],
+      started: ['app'],
+    },
+    {
+      why: 'later programs depend on it',
+      before: [db, app],
+      after: [program('db', '2'), app],
+      stopped: ['db', 'app'],
+      started: ['db', 'app'],
+    },
+    {
+      why: 'a deferred program starts last',
+      before: [late, db],
+      after: [late, program('db', '2')],
+      stopped: ['db', 'late'],
+      started: ['db', 'late'],
+    },
+    { why: 'a program is added', before: [db], after: [db, app], stopped: [], started: ['app'] },
+  ])('$why', ({ before, after, stopped, started }) => {
+    expect(changes(before, after)).toEqual(started.length === 0 ? undefined : { web: { stopped, started } });
+  });
 });

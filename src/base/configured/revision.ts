@@ -84,6 +84,8 @@ export interface ConfigChangeImpact {
   goneNics: string[];
   /** The virtual IPs that have a different owner in the new configuration (rule F4). */
   barred: string[];
+  /** The programs that the change stops and starts. It is absent if no package's programs change. */
+  programs?: ProgramChanges;
   /** The exclusive packages that must be stopped first. */
   halts: string[];
   /**
@@ -105,7 +107,12 @@ export interface NodeConfigValidation {
   warnings: string[];
   /** The packages with a changed health check that fails on the node, and whether the check that it replaces passes. */
   failedChecks?: Record<string, 'old-passes' | 'both-fail'>;
+  /** Only in the result of the node that was asked. A client cannot work this out, because it sees no command arguments. */
+  programs?: ProgramChanges;
 }
+
+/** The names of the programs that a change stops, and of those that it then starts, by package. */
+export type ProgramChanges = Record<string, { stopped: string[]; started: string[] }>;
 
 export interface ConfigReadResult extends NodeConfigValidation {
   /** The configuration text, compressed and encrypted for transfer to other nodes. Each character represents one byte. */
