@@ -23,6 +23,7 @@ import * as membership from '../membership/membership.js';
 import { gaveUpFetchingRevision } from '../membership/peers/fitness-state.js';
 import { isBoundToQuorum } from '../membership/voters/quorum-switch.js';
 import { clearAlarm, logEvent, raiseAlarm } from '../reporting/journal.js';
+import { firstMonitorsOf } from '../takeover/program/trial-monitor.js';
 import { hasReleasedOldConfigResources } from '../takeover/takeover.js';
 import { PART_KIND } from '../wire/part.js';
 import { encodeRevisionReport, type RevisionReport } from '../wire/revision-report.js';
@@ -213,7 +214,19 @@ export function publishRevisionReport(context: ReconfigContext): boolean {
   const runsKnownRevision = runsRevision(file, known.revision);
   const isClear =
     runsKnownRevision && hasReleasedOldConfigResources(env, takeover, membership.storedClusterState(membershipState));
-  const report = { revision: known.revision, runs: runsKnownRevision, isClear, isOnProbation: known.isOnProbation };
+  const { trial } = membership.storedClusterState(membershipState)?.file ?? {};
+  const watched =
+    runsKnownRevision && file.fallback !== undefined
+      ? (trial?.packages ?? []).filter((it) => it in takeover.programs)
+      : [];
+  const monitors = firstMonitorsOf(env, takeover.programs, watched);
+  const report = {
+    revision: known.revision,
+    runs: runsKnownRevision,
+    isClear,
+    isOnProbation: known.isOnProbation,
+    ...(monitors && { monitors }),
+  };
   if (!isDeepEqual(state.ownReport, report)) {
     state.ownReport = report;
     setRecurringPart(health, PART_KIND.revision, encodeRevisionReport(report));
@@ -221,5 +234,5 @@ export function publishRevisionReport(context: ReconfigContext): boolean {
     const listeners = reachablePeers(context).filter((node) => leads || node === membershipState.contact.coordinator);
     for (const node of listeners) sendToPeer(env, health, now, node, [], out, true);
   }
-  return runsKnownRevision && !isClear;
+  return runsKnownRevision && (!isClear || watched.length > 0);
 }

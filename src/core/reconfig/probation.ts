@@ -3,7 +3,7 @@
  * cluster state, so that the next coordinator can continue from there.
  *
  *   committed ──all nodes stored it──▶ announced ──old configuration no longer serves──▶ addresses released
- *   addresses released ──healthy for a while──▶ finished
+ *   addresses released ──healthy for a while, and each changed program has passed its monitor──▶ finished
  *                      └─not healthy within 10 s──▶ rolled back
  */
 
@@ -26,6 +26,7 @@ import { isSwitchingToQuorum, whyQuorumIsNotReady } from '../membership/voters/q
 import { withPackageOverride } from '../placement/candidates/eligibility.js';
 import { isDisabledByFailure } from '../placement/policies/failed-programs.js';
 import { logEvent, raiseAlarm } from '../reporting/journal.js';
+import type { RevisionReport } from '../wire/revision-report.js';
 import { recordCommittedRevision } from './activation.js';
 import { loadConfigText } from './config-transfer.js';
 import { trackPlannedMoves, isInPlannedMove, isInUnhurriedStop, probationPausedMs } from './planned-moves.js';
@@ -36,7 +37,7 @@ import {
   findConfigChangeBlocker,
   proposeRevision,
 } from './proposal.js';
-import { reachablePeers, type ReconfigContext, type RevisionProbationState } from './state.js';
+import { isNodeReachable, reachablePeers, type ReconfigContext, type RevisionProbationState } from './state.js';
 import { beginValidation, advanceValidation } from './validation.js';
 
 /**
@@ -169,9 +170,14 @@ function withoutRemovedNodes({ cluster }: NodeEnvironment, clusterState: Cluster
   };
 }
 
-function hasLeftPreviousConfig({ env, state }: ReconfigContext, node: string): boolean {
+/** Returns the node's report if it is about the revision that this node runs. */
+function reportOf({ env, state }: ReconfigContext, node: string): RevisionReport | undefined {
   const report = node === env.self.name ? state.ownReport : state.peerReports[node];
-  return report?.isClear === true && compareRevisions(report.revision, state.file.revision) === 0;
+  return report && compareRevisions(report.revision, state.file.revision) === 0 ? report : undefined;
+}
+
+function hasLeftPreviousConfig(context: ReconfigContext, node: string): boolean {
+  return reportOf(context, node)?.isClear === true;
 }
 
 function evaluateProbation(context: ReconfigContext, clusterState: ClusterState, watch: RevisionProbationState): void {
@@ -181,8 +187,15 @@ function evaluateProbation(context: ReconfigContext, clusterState: ClusterState,
   trackPlannedMoves(context, clusterState, watch);
   const problem = trial === undefined ? null : findHealthProblem(context, clusterState, trial, watch);
   watch.wellSince = problem === null ? (watch.wellSince ?? now) : null;
+  const withMonitors = (result: 'pending' | 'failed'): string | undefined =>
+    trial?.nodes.find((node) => isNodeReachable(context, node) && reportOf(context, node)?.monitors === result);
+  const failedOn = watch.hasPassed ? undefined : withMonitors('failed');
+  if (failedOn !== undefined) {
+    return fail(context, watch, `a program on ${failedOn} failed its monitor with the new configuration`);
+  }
   if (
     watch.wellSince !== null &&
+    withMonitors('pending') === undefined &&
     (trial === undefined || now - watch.wellSince - probationPausedMs(watch, now) >= requiredHealthyMs(env))
   ) {
     watch.hasPassed = true;

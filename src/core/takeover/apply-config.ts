@@ -34,6 +34,7 @@ import { adoptMonitoringSettings } from './program/monitoring.js';
 import { findProgramOfRun, programsOfPackage } from './program/stack.js';
 import { ensureProgramState } from './program/state.js';
 import { markProgramsToProbeAtStartup } from './program/stop-verification.js';
+import { forgetTrials } from './program/trial-monitor.js';
 import { forgetRelays } from './relay/relay.js';
 import type { TakeoverState } from './state.js';
 import { withConfiguredAddresses } from './switch/learning.js';
@@ -166,6 +167,7 @@ function migrateJobs(context: ApplyContext, before: Cluster): void {
   const names = env.cluster.packages.map(({ name }) => name);
   retainEntries(env.jobs, (name) => names.includes(name));
   initializePackageJobs(env, now);
+  forgetTrials(state.programs);
   for (const { name } of packagesWithPrograms(env.cluster)) ensureProgramState(state.programs, name);
   const changed = env.cluster.packages.filter(
     (pkg) => !isDeepEqual(programsInStartOrder(pkg), programsOfPackage(before, pkg.name)),

@@ -9,9 +9,16 @@ import { clearTakeoverAlarm, raiseTakeoverAlarm } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { runProgramCommand } from './commands.js';
 import { dropNeedlessEarlyMonitor, reviewEarlyMonitor, scheduleFirstEarlyMonitor } from './crash.js';
-import { monitorResult } from './result.js';
+import { hasMonitorPassed, monitorResult } from './result.js';
 import { isRunInProgress, findRunForProgram, programStartRunsOldestFirst } from './stack.js';
 import type { PackageProgramState, TrackedProgramRun } from './state.js';
+import {
+  failTrial,
+  forgetOutdatedPass,
+  noteMonitorStart,
+  reviewTrialMonitor,
+  scheduleTrialMonitor,
+} from './trial-monitor.js';
 import { netAwaitedByRoute } from './waiting-route.js';
 
 /** A single monitor timeout does not count as a failure, because the host may only be busy. */
@@ -31,9 +38,10 @@ export function runDueMonitor(
   const { now } = context;
   const busy = programState.runs.filter(isRunInProgress);
   if (busy.some(({ does }) => does !== 'monitor')) return;
+  const stack = programStartRunsOldestFirst(programState);
+  for (const run of stack) scheduleTrialMonitor(context, run, programs[run.rank]!);
   if (busy.length > 0 && now < (programState.monitorsWaitUntil ?? 0)) return;
   delete programState.monitorsWaitUntil;
-  const stack = programStartRunsOldestFirst(programState);
   for (const run of stack) {
     const { commands, everyMs, reportsWithinMs, detectsCrash } = programs[run.rank]!;
     if (detectsCrash && run.monitorAt === undefined) scheduleFirstEarlyMonitor(context.env.cluster, run, now);
@@ -48,7 +56,11 @@ export function runDueMonitor(
   const program = programs[first.rank]!;
   const { early } = first;
   programState.monitorsWaitUntil = now + MONITOR_QUEUE_WAIT_MAX_MS;
-  runProgramCommand(context, programState, first, 'monitor', early ? 0 : nextCheckLevel(context, first, program));
+  const isExtra = early === undefined && now < first.monitorAt!;
+  const level = early || isExtra ? 0 : nextCheckLevel(context, first, program);
+  runProgramCommand(context, programState, first, 'monitor', level);
+  noteMonitorStart(first, isExtra, now);
+  if (isExtra) return;
   if (early === undefined) {
     first.monitorAt = now + program.everyMs;
   } else {
@@ -59,8 +71,8 @@ export function runDueMonitor(
   }
 }
 
-export function nextMonitorAt({ early, monitorAt }: TrackedProgramRun): Ms {
-  return early?.dueAt ?? monitorAt ?? Infinity;
+export function nextMonitorAt({ early, monitorAt = Infinity, trial }: TrackedProgramRun): Ms {
+  return early?.dueAt ?? Math.min(monitorAt, trial?.dueAt ?? Infinity);
 }
 
 /** Returns the deepest OCF check level that is due. */
@@ -93,16 +105,20 @@ export function detectProgramFailure(
   if (now >= (run.reportBy ?? Infinity)) {
     return `${run.name} did not send a report within the time set by reportsWithin`;
   }
-  if (!monitor?.isGone || monitor.endedBy === 'order' || !reviewEarlyMonitor(context, run, monitor)) return null;
+  if (!monitor?.isGone || monitor.endedBy === 'order') return null;
   const finding = monitorResult(monitor);
-  run.silences = finding === 'silent' ? (run.silences ?? 0) + 1 : 0;
   const awaited = finding === 'ill' ? netAwaitedByRoute(context, run) : undefined;
+  reviewTrialMonitor(context, run, monitor, awaited !== undefined);
+  if ((run.isMonitorExtra && !hasMonitorPassed(monitor)) || !reviewEarlyMonitor(context, run, monitor)) return null;
+  run.silences = finding === 'silent' ? (run.silences ?? 0) + 1 : 0;
   if (awaited !== undefined) {
     setDegradedReason(run, 'monitor', `${run.name} is added when network ${awaited} returns`);
     return null;
   }
   setDegradedReason(run, 'monitor', finding === 'degraded' ? env.wording.runEnd(monitor) : null);
-  return finding === 'ill' || run.silences >= MONITOR_TIMEOUTS_UNTIL_FAILED ? env.wording.runEnd(monitor) : null;
+  if (finding !== 'ill' && run.silences < MONITOR_TIMEOUTS_UNTIL_FAILED) return null;
+  failTrial(context, run);
+  return env.wording.runEnd(monitor);
 }
 
 /**
@@ -112,10 +128,12 @@ export function detectProgramFailure(
 export function clearProgramHealthReportState(run: TrackedProgramRun): void {
   delete run.reportBy;
   delete run.reportedFailure;
+  delete run.trial;
 }
 
 /** Drops the deadlines and findings that a change of the program's configuration has outdated. */
 export function adoptMonitoringSettings(run: TrackedProgramRun, before: PackageProgram, after: PackageProgram): void {
+  forgetOutdatedPass(run, before, after);
   if (after.reportsWithinMs !== before.reportsWithinMs) delete run.reportBy;
   if (after.reportsWithinMs === undefined) setDegradedReason(run, 'report', null);
   const hasNewSchedule = after.everyMs !== before.everyMs || after.detectsCrash !== before.detectsCrash;

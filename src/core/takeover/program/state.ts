@@ -37,6 +37,12 @@ export interface TrackedProgramRun extends ProgramRun {
   silences?: number;
   /** On the record of a start command: the early monitors, which replace the regular ones while this is set. */
   early?: EarlyMonitors;
+  /** On the record of a start command: whether the monitor of the present configuration has run, and has ever passed. */
+  monitoring?: 'asked' | 'passed';
+  /** On the record of a start command, during a probation period: the extra monitors, until one has passed. */
+  trial?: { dueAt: Ms; until: Ms; timeouts: number };
+  /** On the record of a start command: whether its latest monitor was one of those. */
+  isMonitorExtra?: true;
   /**
    * On the record of a start command: the time at which the program's monitor is next due at each OCF check level, and
    * the level of its last monitor.
@@ -147,6 +153,8 @@ export interface PackageProgramState {
   unseen: string[];
   /** The latest probe of each program, by ID, since its last command. */
   looks: Record<string, ProgramProbeRecord>;
+  /** Set if a program has never passed its monitor under the configuration that is on probation. */
+  hasFailedTrial?: true;
   /** The time until which the next monitor command waits for the one in progress to finish. */
   monitorsWaitUntil?: Ms;
   /** On a standby, the probes in progress and the time at which the next ones are due. */
