@@ -30,9 +30,6 @@ import { inSeededOrder } from '../../sample.js';
 
 const RECORDING_TIMEOUT_MS = 3_600_000;
 
-/** The violations that a replay reports wrongly. See "Invariants in a replay" in docs/internals/invariants.md. */
-const KNOWN_FALSE_VIOLATIONS: Record<string, string> = { 'route-replaced-before-primary-returns': 'S7' };
-
 function countEvents(path: string): number {
   const lines = readFileSync(path, 'utf8').trimEnd().split('\n');
   return lines.reduce((sum, line) => sum + ((JSON.parse(line) as RecordedInput).journal?.length ?? 0), 0);
@@ -78,7 +75,7 @@ function testScenarios(scenarios: Record<string, () => string>, release: Release
       const report = await replayRecordings(paths);
       expect(report.timeline).toHaveLength(paths.reduce((sum, it) => sum + countEvents(it), 0));
       if (!always.excused.includes(report.violation?.invariant ?? '')) {
-        expect(report.violation?.invariant, report.violation?.text).toBe(KNOWN_FALSE_VIOLATIONS[name]);
+        expect(report.violation?.invariant, report.violation?.text).toBeUndefined();
       }
       if (release === null) expect(report.recordings.filter(({ differs }) => differs)).toEqual([]);
     });
