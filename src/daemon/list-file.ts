@@ -6,6 +6,7 @@ import { readRegularFileSync } from '../config/reading/bounded-file.js';
 import { STORED_FORMAT } from '../config/reading/stored-format.js';
 import { replaceFile } from '../config/replace-file.js';
 import type { KnownDefaultRoute } from '../core/input.js';
+import type { UsualRoundTrip } from '../core/reporting/link-status.js';
 import { assertKnownFormat } from '../host/startup-error.js';
 
 interface ListFormat<Item> {
@@ -24,6 +25,15 @@ export const DEFAULT_ROUTES: ListFormat<KnownDefaultRoute> = {
   isItem: (value): value is KnownDefaultRoute => {
     const { family, net, via } = (value ?? {}) as Record<string, unknown>;
     return (family === 4 || family === 6) && isText(net) && Array.isArray(via) && via.every(isText);
+  },
+};
+
+export const ROUND_TRIPS: ListFormat<UsualRoundTrip> = {
+  file: 'round-trips.json',
+  field: 'paths',
+  isItem: (value): value is UsualRoundTrip => {
+    const { nic, far, roundTripMs } = (value ?? {}) as Record<string, unknown>;
+    return isText(nic) && isText(far) && typeof roundTripMs === 'number' && roundTripMs >= 0;
   },
 };
 

@@ -50,8 +50,8 @@ export const LINK_QUALITY_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/health/quality/locate.ts',
-        find: 'rivals.map(({ place }) => place)',
-        replace: 'rivals.flatMap(() => [])',
+        find: 'others.map(({ place }) => place)',
+        replace: 'others.flatMap(() => [])',
       },
     ],
     caughtBy: ['S26'],

@@ -3,6 +3,7 @@
 import { findPeerKeyOrConfigMismatchAlarm } from '../../core/health/sessions/ignored-peers.js';
 import type { Alarm, NodeStatus } from '../../core/status.js';
 import { networksRefusedTo } from '../../render/diagnosis/alarm-findings.js';
+import { isUnreached } from '../../render/diagnosis/path-findings.js';
 import { adviseOnSilence } from '../../render/diagnosis/path-findings.js';
 import { foreignFrameCounts } from '../../render/text/foreign-frames.js';
 import type { Diagnosis } from './diagnosis.js';
@@ -56,6 +57,9 @@ export function diagnoseSilentPeer(node: string, evidence: HostFacts): Diagnosis
       ? `First allow outgoing UDP port ${cluster.port} on this node. Then run "baton doctor" on both nodes.`
       : undefined;
   const blocked = about('heartbeats-blocked');
+  if (blocked !== undefined && isUnreached(status, node)) {
+    return found(blocked.statement ?? blocked.text, 'Check the cables and switch ports between the nodes.');
+  }
   if (blocked !== undefined || receivesPollFramesFrom(status, node)) {
     const text = blocked?.text ?? `poll frames from ${node} are arriving, but its heartbeats are not`;
     return found(

@@ -83,7 +83,7 @@ export function restoreIncident({ members, report }: Incident): Condition[] {
   if (report) report.event ??= members[report.lead]?.event ?? 'package-down';
   return Object.values(members)
     .filter(isOpen)
-    .map(({ key, event, text, node, package: name, isShared, proof }) => ({
+    .map(({ key, event, text, node, package: name, isShared, proof, watched }) => ({
       key,
       event,
       text,
@@ -91,6 +91,7 @@ export function restoreIncident({ members, report }: Incident): Condition[] {
       package: name,
       isShared,
       proof,
+      watched,
       over: '',
     }));
 }
@@ -207,6 +208,7 @@ export class Incidents {
       member = this.#enter(incident, condition, since);
     }
     if (phase === 'ended') {
+      if (problem.partlyOver) member.over = problem.partlyOver;
       member.goneAt = incident.changedAt = wall - (status.now - (goneAt ?? status.now));
       member.totalMs += Math.max(0, member.goneAt - member.since);
       if (before === 'critical') member.criticalUntil = member.goneAt;

@@ -35,6 +35,7 @@ interface RaisedEvent extends Report {
   /** The packages whose outage the message stood for. It is not resolved until they are served again. */
   awaits?: string[];
   proof?: Condition['proof'];
+  watched?: Condition['watched'];
 }
 
 export interface SingleEventState extends StateFromEarlierEvents {
@@ -66,12 +67,13 @@ const isSharedWithOtherNodes = ({ isShared, isOwn }: Problem): boolean => isShar
 /** Returns the problems that were open before a restart. Versions up to 0.5.0 also stored unreported ones, which are dropped. */
 export function restoreSingleEvents({ troubles: openProblems }: SingleEventState): Condition[] {
   for (const [key, { teller: sender }] of Object.entries(openProblems)) if (!sender) delete openProblems[key];
-  return Object.entries(openProblems).map(([key, { news: content, isShared, proof }]) => ({
+  return Object.entries(openProblems).map(([key, { news: content, isShared, proof, watched }]) => ({
     ...content,
     key,
     eventKey: key,
     isShared,
     proof,
+    watched,
     over: '',
   }));
 }
@@ -198,9 +200,10 @@ export class SingleEvents {
 
   /** Returns the message that reports the problem, if one is due and this node is to send it. */
   #raise(problem: Problem, criticalProblems: readonly Problem[]): SingleEvent | null {
-    const { eventKey: key = '', proof } = problem;
+    const { eventKey: key = '', proof, watched } = problem;
     const known = this.#raised[key];
     if (known && proof) known.proof = proof;
+    if (known && watched) known.watched = watched;
     if (problem.phase !== 'present') return null;
     if (known) return this.#raiseAgain(key, known, problem);
     if (problem.isRedundant || this.#isCovered(problem, criticalProblems)) return null;
@@ -246,6 +249,7 @@ export class SingleEvents {
       over: recoverySubject,
       awaits,
       proof,
+      watched: problem.watched,
       teller: sender,
       at: wall,
     });
@@ -279,7 +283,8 @@ export class SingleEvents {
   #resolve(key: string, problem: Problem | undefined): SingleEvent | null {
     const { status, wall } = this.#tracker;
     const raised = this.#raised[key]!;
-    const { id, news: raisedContent, over: recoverySubject, beganAt } = raised;
+    const { id, news: raisedContent, beganAt } = raised;
+    const recoverySubject = problem?.partlyOver ?? raised.over;
     const endedAt = wall - (status.now - (problem?.goneAt ?? status.now));
     const text = recoveryText(status, { ...raisedContent, over: recoverySubject }, endedAt - beganAt);
     const short = raisedContent.event === 'package-down' ? 'An outage has ended' : (recoverySubject ?? text);

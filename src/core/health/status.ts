@@ -84,7 +84,7 @@ export function pathTable(env: NodeEnvironment, state: HealthState, now: Ms, isN
     name: net.name,
     quality: describeTable(withoutStartingPeers(context, buildPathTable(context, net), isNewRevision)),
   }));
-  return { now, nets };
+  return { now, nets, ...(state.absences && { absences: Object.values(state.absences) }) };
 }
 
 /**

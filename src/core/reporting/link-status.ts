@@ -29,6 +29,22 @@ export interface PathQualityStatus {
   roundTripMs?: Ms;
   jitterMs?: Ms;
   lastRoundTripMs?: Ms;
+  /** Set if the latest round trip exceeded the limit. The path may not be `slow` yet, or may be lossy as well. */
+  isDelayed?: true;
+}
+
+/** The round-trip time of a path while it is well. `nic` is local, and `far` is another NIC or a ping target. */
+export interface UsualRoundTrip {
+  nic: string;
+  far: string;
+  roundTripMs: Ms;
+}
+
+/** A period in which a node's batond was paused or not running, although its host was up. */
+export interface Absence {
+  node: string;
+  from: Ms;
+  until: Ms;
 }
 
 /** Where a NIC, or one port of a bond, was last known to be plugged in. The configuration file gives no `port`. */
@@ -64,6 +80,8 @@ export type LinkFaultStatus = FaultPlace & {
   lossRatio: number;
   /** Set if small frames pass. `lossRatio` then applies to full-size frames. */
   isOnlyLarge?: true;
+  /** Set if the loss is so far below the threshold that it raises no alarm. */
+  isMarginal?: true;
   /** The mean round-trip time of the paths, if they are slow. */
   roundTripMs?: Ms;
   /** The other places that explain the same rows equally well. It is absent if the evidence leaves only one. */
@@ -87,6 +105,8 @@ export interface LinkQualityStatus {
 export interface PathTableStatus {
   now: Ms;
   nets: { name: string; quality?: Pick<LinkQualityStatus, 'paths' | 'targetPaths'> }[];
+  /** The latest absence that each node has reported. Its silence in that time says nothing about its links. */
+  absences?: Absence[];
 }
 
 /** The switch port that a NIC is plugged into, from LLDP. The text is sanitized but untrusted. */

@@ -10,6 +10,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Ms } from '../../base/time.js';
 import { MINUTE_MS, type LinkHistory, type LinkHistoryQuery } from '../../client/link-history.js';
 import type { PathTableStatus } from '../../core/reporting/link-status.js';
+import { Absences } from './absences.js';
 import { Period, periodEnd } from './periods.js';
 import { queryHistory } from './query.js';
 import { decodeRecord, encodeRecord, timeOfRecord } from './record.js';
@@ -30,6 +31,7 @@ const SLICE_MS: Ms = 4;
 export class LinkHistoryLog {
   readonly #stateDir: string;
   readonly #tiers: Tier[];
+  readonly #absences: Absences;
   readonly #sampler = new PathSampler();
   /** The encoded samples, grouped by minute. The last group is the current minute. */
   #samples: string[][] = [];
@@ -48,6 +50,7 @@ export class LinkHistoryLog {
   constructor(stateDir: string, readTable?: () => Promise<PathTableStatus>) {
     this.#stateDir = stateDir;
     this.#tiers = TIERS.map((settings) => new Tier(join(stateDir, HISTORY_FOLDER), settings));
+    this.#absences = new Absences(join(stateDir, HISTORY_FOLDER, 'absences.json'));
     if (readTable !== undefined) this.#scheduleSample(readTable, 0);
   }
 
@@ -57,6 +60,7 @@ export class LinkHistoryLog {
     const isMinuteOver = last !== undefined && periodEnd(timeOfRecord(last), MINUTE_MS) !== periodEnd(now, MINUTE_MS);
     if (isMinuteOver) this.#endMinute();
     const points = this.#sampler.sample(table, now);
+    this.#absences.note(table, points, now);
     if (this.#samples.length === 0) this.#samples.push([]);
     if (points.length > 0) this.#samples.at(-1)!.push(encodeRecord({ at: now, points }));
     if (!isMinuteOver || this.#isWriting || this.#mayPostponeWrite()) return;
@@ -70,6 +74,7 @@ export class LinkHistoryLog {
     return this.#run(async () => {
       const until = now ?? Date.now();
       if (!this.#hasImported) await this.#write(until);
+      await this.#absences.load();
       await this.#pause();
       const [minutes, ...coarser] = this.#tiers;
       const sources = [
@@ -78,7 +83,7 @@ export class LinkHistoryLog {
         minutes!,
         ...coarser,
       ];
-      return queryHistory(sources, query, until, this.#pause);
+      return queryHistory(sources, query, until, this.#pause, this.#absences);
     });
   }
 
@@ -87,7 +92,7 @@ export class LinkHistoryLog {
     clearTimeout(this.#timer);
     this.#isClosed = true;
     this.#endMinute();
-    if (this.#unwritten.length > 0) await this.#run(() => this.#write(now));
+    if (this.#unwritten.length > 0 || this.#absences.needsSaving) await this.#run(() => this.#write(now));
     await this.#jobs;
   }
 
@@ -117,6 +122,7 @@ export class LinkHistoryLog {
 
   #mayPostponeWrite(): boolean {
     const { length } = this.#unwritten;
+    if (this.#absences.needsSaving) return false;
     if (this.#coarsenedIn === 0 || length === 0 || length >= CLEAN_MINUTES_PER_WRITE) return false;
     return this.#unwritten.every((line) => decodeRecord(line)?.points.every(({ point }) => point.lossRatio === 0));
   }
@@ -135,6 +141,7 @@ export class LinkHistoryLog {
         await minutes.append([line]);
         this.#unwritten = this.#unwritten.filter((other) => other !== line);
       }
+      await this.#absences.save();
       // A period is complete only when its last minute has been written.
       const oldest = this.#unwritten[0] ?? this.#samples.at(-1)?.[0];
       const writtenUntil = oldest === undefined ? now : Math.min(now, timeOfRecord(oldest));

@@ -13,6 +13,7 @@ import {
   type LinkHistoryQuery,
 } from '../../client/link-history.js';
 import { pathKey } from '../../render/measured-paths.js';
+import type { Absences } from './absences.js';
 import { Period } from './periods.js';
 import { decodeRecord, rounded, timeOfRecord, type PathPoint } from './record.js';
 import type { RecordSource } from './tier.js';
@@ -27,6 +28,7 @@ export async function queryHistory(
   query: LinkHistoryQuery,
   now: number,
   pause: Pause,
+  absences: Pick<Absences, 'correct'>,
 ): Promise<LinkHistory> {
   const { spanMs = LINK_HISTORY_MS } = query;
   if (spanMs > LINK_HISTORY_MAX_MS) throw new Error(`spanMs must be at most ${LINK_HISTORY_MAX_MS}`);
@@ -35,18 +37,18 @@ export async function queryHistory(
   const paths = new Map<string, LinkHistory['paths'][number]>();
   const period = new Period();
   let end = now;
-  for await (const line of linesAtResolution(sources, (stepMs ?? 2 * MINUTE_MS) / 2, now - spanMs, now)) {
+  for await (const { line, periodMs } of linesAtResolution(sources, (stepMs ?? 2 * MINUTE_MS) / 2, now - spanMs, now)) {
     await pause();
     const record = decodeRecord(line, query);
     if (record === null) continue;
     const recordEnd = stepMs === undefined ? record.at : now - Math.floor((now - record.at) / stepMs) * stepMs;
     if (recordEnd !== end) addPoints(paths, period.take(end));
     end = recordEnd;
-    period.add(record.points);
+    period.add(absences.correct(record, periodMs));
     const steps = Math.floor(ANSWER_POINTS_MAX / Math.max(paths.size, record.points.length, 1));
     const leastStepMs = spanMs / Math.max(LINK_HISTORY_STEPS, steps);
     if (stepMs !== undefined && stepMs < leastStepMs) {
-      return queryHistory(sources, { ...query, stepMs: leastStepMs }, now, pause);
+      return queryHistory(sources, { ...query, stepMs: leastStepMs }, now, pause, absences);
     }
   }
   addPoints(paths, period.take(end));
@@ -63,7 +65,7 @@ async function* linesAtResolution(
   periodMs: Ms,
   after: number,
   now: number,
-): AsyncIterable<string> {
+): AsyncIterable<{ line: string; periodMs: Ms }> {
   const chosen = Math.max(
     0,
     sources.findLastIndex((source) => source.periodMs <= periodMs),
@@ -73,7 +75,7 @@ async function* linesAtResolution(
   for (let i = sources.length - 1; i >= 0; i--) {
     for await (const line of sources[i]!.lines(after, ends[i]!)) {
       after = Math.max(after, timeOfRecord(line));
-      yield line;
+      yield { line, periodMs: sources[i]!.periodMs };
     }
   }
 }

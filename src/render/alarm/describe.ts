@@ -78,7 +78,9 @@ export function describeAlarm(
  * Returns replacement advice for an alarm about a silent node if another alarm shows that the node is running, because
  * the usual advice is then wrong. Returns undefined otherwise.
  */
-function actionForCause({ what: code, about }: Alarm, { alarms }: NodeStatus): string | undefined {
+function actionForCause({ what: code, about, details }: Alarm, { alarms }: NodeStatus): string | undefined {
+  if (code === 'heartbeats-blocked' && details['isOneWay'])
+    return 'Check the cables and switch ports between the nodes.';
   if (code !== 'no-quorum' && code !== 'node-lost') return undefined;
   const cause = findPeerKeyOrConfigMismatchAlarm(
     alarms.filter((it) => code === 'no-quorum' || it.about.node === about.node),

@@ -163,10 +163,17 @@ function assess(survey: Survey, from: Member, to: Member): Delivery {
   const { sampleMs, outageMs } = paceOf(env.cluster);
   // A port that drops only baton's frames makes the monitor blind, but the path is not dead.
   const isFiltered = [from, to].every(({ key }) => (heartbeatsAt.get(key) ?? NEVER) > heardAt + 2 * sampleMs);
+  if (!isUnplugged && [from, to].some(({ node }) => isUnproven(survey, node))) return path;
   if (isUnplugged || (!isFiltered && arePollsMissing(survey, from, to, arrivals))) path.deadBy = heardAt + 1.5 * pollMs;
   else if (!isFiltered && areProbesMissing(survey, from, to, arrivals)) path.deadBy = heardAt + outageMs;
   else if (fullPolling?.relation(to.key, from.key) === 'not') path.deadBy = heardAt + fullPollIntervalMs(env);
   return path;
+}
+
+/** A daemon that has started behind a one-way fault cannot prove that it is live. Its frames arrive, but nobody counts them. */
+function isUnproven({ env, state, now }: Survey, node: string): boolean {
+  const { claimed = '', claimedAt = NEVER } = state.sessions[node] ?? {};
+  return claimed !== '' && now - claimedAt <= PAUSE_POLLS * env.cluster.timing.pollMs;
 }
 
 /** Returns the time since which both daemons have been running, and the receiver has had a link, as far as that is known. */

@@ -39,8 +39,19 @@ export function locateFaults(
       const explained = new Set(explains);
       return !isSamePlace(place, suspect.place) && own.every((path) => explained.has(path));
     });
-    return { ...suspect, alternatives: suspect.place.kind === 'path' ? [] : rivals.map(({ place }) => place) };
+    const others = rivals.length > 0 || !evidence.isUndated ? rivals : jointRivals(suspect.place, own, suspects);
+    return { ...suspect, alternatives: suspect.place.kind === 'path' ? [] : others.map(({ place }) => place) };
   });
+}
+
+/** Returns the places that explain the paths only together, such as two links that look like the trunk between them and the rest. */
+function jointRivals(place: FaultPlace, paths: readonly Path[], suspects: readonly Suspect[]): Suspect[] {
+  const wanted = new Set(paths);
+  const partial = suspects.filter(
+    (it) => !isSamePlace(it.place, place) && it.explains.some((path) => wanted.has(path)),
+  );
+  const explained = new Set(partial.flatMap(({ explains }) => explains));
+  return paths.every((path) => explained.has(path)) ? partial : [];
 }
 
 /** Nodes that fall silent together may also have lost their power together, as may one node and a ping target. */

@@ -19,6 +19,8 @@ export interface Path {
 export interface Evidence {
   faulty: readonly Path[];
   working: readonly Path[];
+  /** Set if nothing shows that the paths failed together, so that several faults are as likely as one. */
+  isUndated?: true;
   /** The NICs without a link. Only they or their switch explain their paths. */
   unplugged?: readonly string[];
   /** When the last heartbeat came from each node that sends none. */

@@ -10,10 +10,15 @@ const CAUSES: Record<IgnoredPeer['cause'], true> = {
   'heartbeats-blocked': true,
 };
 
-export function markPeerIgnored(context: HealthContext, node: string, cause: IgnoredPeer['cause']): void {
+export function markPeerIgnored(
+  context: HealthContext,
+  node: string,
+  cause: IgnoredPeer['cause'],
+  details?: { isOneWay: true },
+): void {
   const { ignoredPeers } = context.state;
   if (!ignoredPeers.some((it) => it.node === node && it.cause === cause)) ignoredPeers.push({ node, cause });
-  raiseAlarm(context, `${cause} ${node}`, cause, { node });
+  raiseAlarm(context, `${cause} ${node}`, cause, { node, ...details });
 }
 
 export function unmarkPeerIgnored(context: HealthContext, node: string, cause: IgnoredPeer['cause']): void {

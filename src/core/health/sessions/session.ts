@@ -118,6 +118,7 @@ export function admitPeerIncarnation(
     session.claimedFrom = sentSoFar(state, node);
     session.livesBeside = false;
   }
+  if (!isBack) session.claimedAt = now;
   if (!isBack && (!proof.namesUs || (accepted !== '' && !isLater(proof, session.claimedFrom)))) return 'unproven';
   if (accepted !== '' && state.peers[node]?.health !== 'left') {
     const { heartbeatMs, nodeTimeoutMs } = env.cluster.timing;

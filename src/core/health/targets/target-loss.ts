@@ -84,7 +84,8 @@ export function measureTargetReply(
   request.isAnswered = true;
   if (request.kind === 'train') return true;
   if (id !== undefined || isOnlyCandidate(context, quality, request)) {
-    quality.latency = recordTargetRoundTrip(context, nic, quality.latency, context.now - request.at);
+    const address = Object.keys(nic.targets).find((it) => nic.targets[it] === target)!;
+    quality.latency = recordTargetRoundTrip(context, nic, address, quality.latency, context.now - request.at);
   }
   return false;
 }

@@ -142,3 +142,8 @@ test('however few paths are known, one fault is found as one, and is among the p
     { seed: SEED, numRuns: 300 },
   );
 });
+
+test('a switch is not blamed alone if its links may have failed one after another', () => {
+  const evidence = { ...table(CHAIN, at('/c')), isUndated: true as const };
+  expect(locate(CHAIN, evidence)).toEqual([expect.stringMatching(/^switch c \| h5\/c both \| h6\/c both/)]);
+});
