@@ -47,6 +47,7 @@ export const KERNEL_PARALLEL = [
   'test/companion/console/page-kernel.test.ts',
   'test/companion/console/privileges-kernel.test.ts',
   'test/companion/console/router-kernel.test.ts',
+  'test/companion/console/stale-page-kernel.test.ts',
   'test/companion/metrics/cluster-kernel.test.ts',
   'test/companion/metrics/rules-kernel.test.ts',
   'test/companion/notify/receivers-kernel.test.ts',

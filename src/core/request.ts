@@ -10,6 +10,13 @@ export interface LockParameters {
   dryRun?: boolean;
 }
 
+/** Says how long a lock lasts, as in "for 2h". */
+export function lockSpanText(forMs: number | undefined): string {
+  if (forMs === undefined) return 'until it is unlocked';
+  if (forMs % 3_600_000 === 0) return `for ${forMs / 3_600_000}h`;
+  return forMs % 60_000 === 0 ? `for ${forMs / 60_000}m` : `for ${forMs / 1000}s`;
+}
+
 export type OperatorRequest =
   /** Moves a network's addresses to another NIC of this node. If `to` is absent, the best other NIC is chosen. */
   | { ask: 'link-switch'; net: string; to?: string; dryRun?: boolean }

@@ -61,6 +61,20 @@ export async function readUptimeLog(stateDir: string): Promise<{ lines: UptimeLo
   return { lines, unread };
 }
 
+/** Reads the newest entries, as far as they fit into `maxBytes`. Throws `ErrnoException`. */
+export async function readUptimeLogTail(stateDir: string, maxBytes: number): Promise<UptimeLogEntry[]> {
+  let tail = await readRegularFile(join(stateDir, UPTIME_FILE_NAME));
+  if (tail.length < maxBytes) {
+    const earlier = await readRegularFile(join(stateDir, `${UPTIME_FILE_NAME}.1`)).catch(() => Buffer.alloc(0));
+    tail = Buffer.concat([earlier.subarray(tail.length - maxBytes), tail]);
+  }
+  return tail
+    .subarray(-maxBytes)
+    .toString()
+    .split('\n')
+    .flatMap((written) => parseLine(written) ?? []);
+}
+
 function parseLine(written: string): UptimeLogEntry | null {
   try {
     const line = JSON.parse(written) as UptimeLogEntry & { format: unknown };

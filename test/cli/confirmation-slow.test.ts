@@ -19,6 +19,8 @@ interface Case {
   asks: boolean;
   continues: boolean;
   reportsConsumedLine?: true;
+  /** Whether the cluster changes while the question is open. */
+  isOutdated?: true;
 }
 
 const CASES: Case[] = [
@@ -32,6 +34,8 @@ const CASES: Case[] = [
     reportsConsumedLine: true,
   },
   { why: 'y continues', types: 'y\n', asks: true, continues: true },
+  { why: 'y is no consent to something else', types: 'y\n', isOutdated: true, asks: true, continues: false },
+  { why: 'neither is silence', isOutdated: true, asks: true, continues: false },
   { why: 'a script with a terminal gives no answer', asks: true, continues: true },
   { why: 'nothing is lost', warnings: [], asks: false, continues: true },
   { why: '--yes', flags: { yes: true }, asks: false, continues: true },
@@ -49,7 +53,7 @@ test.concurrent.each(CASES)(
     // If nobody answers, the time limit expires at once.
     const program = `const { confirmHarm } = await import('${MODULE}');
     ${types === undefined ? 'const real = setTimeout; globalThis.setTimeout = (run, _, value) => real(run, 100, value);' : ''}
-    await confirmHarm(${JSON.stringify(warnings)}, ${JSON.stringify(flags)}).then(() => console.log('went on'), (error) => console.log(error.message));`;
+    await confirmHarm(${JSON.stringify(warnings)}, ${JSON.stringify(flags)}, async () => ${!testCase.isOutdated}).then(() => console.log('went on'), (error) => console.log(error.message));`;
     const run = [process.execPath, '--input-type=module', '-e', program].map(shellQuote).join(' ');
     const child = spawn('script', ['-qec', shell.replace('RUN', run), '/dev/null']);
     let output = '';

@@ -33,7 +33,7 @@ const die = once({ fault: 'program-die', node: 'alpha', package: 'web', nth: 1 }
 // periods prefixed with a question mark. The second is omitted if they are the same.
 test.each<[string, object, FaultScript, string, string?]>([
   ['the active node is cut off from the network', {}, healed(cut('eth0'), cut('eth1')), 'at-most node-lost'],
-  ['the quorum is lost', {}, healed(off('gamma'), off('beta')), 'about lease-over'],
+  ['the quorum is lost', {}, healed(off('gamma'), off('beta')), 'at-least lease-over'],
   ['the active node dies and failover is manual', { failover: 'manual' }, healed(off('alpha')), 'at-most package-down'],
   ['a program dies', SERVICE, die, 'at-least restart'],
 ])('the uptime reports match the downtime that the client measured when %s', async (_, web, script, ...expected) => {

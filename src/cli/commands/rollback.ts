@@ -49,7 +49,11 @@ export default class Rollback extends ApplyConfigCommand {
   }
 
   /** A rollback is meant to undo a change, but its user may not know that the change added a node. */
-  protected confirmLosses({ lostRedundancy = [] }: ConfigChangePlan, flags: ConfirmationFlags): Promise<void> {
-    return confirmHarm(lostRedundancy, flags);
+  protected confirmLosses(
+    { lostRedundancy = [] }: ConfigChangePlan,
+    flags: ConfirmationFlags,
+    isStillTrue?: () => Promise<boolean>,
+  ): Promise<void> {
+    return confirmHarm(lostRedundancy, flags, isStillTrue);
   }
 }

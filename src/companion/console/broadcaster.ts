@@ -63,6 +63,7 @@ export class ViewBroadcaster {
     const { cluster } = sight;
     const shared = {
       ...times,
+      statusWallMs: sight.wallMs,
       title,
       isSilent,
       isLarge: isLargeCluster(cluster),

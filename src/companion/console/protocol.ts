@@ -23,6 +23,8 @@ export interface LiveUpdate {
   now: number;
   /** The wall-clock time at `now`, in milliseconds since 1970. */
   wallMs: number;
+  /** The wall-clock time of the status that the page shows. It stands still while batond is not responding. */
+  statusWallMs: number;
   /** The title of the browser tab. */
   title: string;
   /** Whether batond is not responding. In that case, everything except the summary banner shows its last known status. */

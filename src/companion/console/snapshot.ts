@@ -1,6 +1,6 @@
 /**
  * Defines a snapshot of the cluster as this node sees it, and gives the state of each part as a label and a color. The
- * most recent failover is found in the event log. Planned moves and failbacks do not count.
+ * most recent failover is found in the logs. Planned moves and failbacks do not count.
  */
 
 import type { Cluster } from '../../base/cluster.js';
@@ -16,6 +16,7 @@ import type { NodeLogEntry } from '../../render/charts/node-history.js';
 import { lookUpCode, nicStateLabel, nodeStateLabel } from '../../render/events/states.js';
 import type { NetworkConnectivity } from '../../render/text/connectivity.js';
 import type { InferredWiring } from '../../simulation/what-if/wiring.js';
+import type { PackagePeriod, RecentPeriods } from '../../uptime/recent.js';
 
 /** The status that another node has reported, or a sentence that explains why it has not and how to fix that. */
 export type PeerStatusOrError = { status: NodeStatus } | { error: string };
@@ -34,7 +35,9 @@ export interface ConsoleSnapshot {
    * are on that node's own clock.
    */
   accounts: ReadonlyMap<string, PeerStatusOrError>;
-  /** The most recent failover, or null if the event log contains none. */
+  /** The history of the packages in the uptime log, which includes what this node has missed. */
+  periods: RecentPeriods;
+  /** The most recent failover, or null if the logs contain none. */
   failover: Failover | null;
 }
 
@@ -169,21 +172,26 @@ const INTERFACE_FAULT =
   /^(?:missing|admin|carrier|silent|deaf|mute|unreachable|small-frames|lossy|impaired|standby-trial|down)$/;
 
 /** Returns the most recent failover, or null if there is none. `events` must be ordered oldest first. */
-export function lastFailover(events: readonly NodeLogEntry[]): Failover | null {
-  const activeNodes = new Map<string, string>();
-  let last: Failover | null = null;
-  for (const { at, event, cause, node, peer, package: name, from, to } of events) {
-    if (event === 'switch-done' && from !== to && INTERFACE_FAULT.test(cause)) {
-      last = { at, text: `${node}: ${from} → ${to}` };
-    }
-    if (event !== 'service' || to !== 'served' || name === undefined || peer === undefined) continue;
-    const before = activeNodes.get(name) ?? peer;
-    activeNodes.set(name, peer);
-    // Skip a package whose previous state was unknown, because it may have moved at any time while this node was not
-    // watching.
-    if (before !== peer && from !== 'unknown' && cause !== 'placed' && causeTraits(cause).kind === 'failure') {
-      last = { at, text: `${name}: ${before} → ${peer}` };
-    }
-  }
-  return last;
+export function lastFailover(events: readonly NodeLogEntry[], periods: RecentPeriods): Failover | null {
+  const ofInterfaces = events
+    .filter(({ event, from, to, cause }) => event === 'switch-done' && from !== to && INTERFACE_FAULT.test(cause))
+    .map(({ at, node, from, to }) => ({ at, text: `${node}: ${from} → ${to}` }));
+  const ofPackages = [...periods].flatMap(([name, all]) => packageFailovers(name, all));
+  return [...ofInterfaces, ...ofPackages].reduce<Failover | null>(
+    (last, it) => (last && last.at > it.at ? last : it),
+    null,
+  );
+}
+
+function packageFailovers(name: string, periods: readonly PackagePeriod[]): Failover[] {
+  let before: string | undefined;
+  return periods.flatMap(({ kind, from: at, node, cause }, i) => {
+    if (kind !== 'served') return [];
+    const from = before ?? node;
+    before = node;
+    // After a time that no node has recorded, the package may have moved at any moment.
+    const isDated = periods[i - 1]?.kind !== 'unknown';
+    const isFailover = from !== node && cause !== 'placed' && causeTraits(cause).kind === 'failure';
+    return isDated && isFailover ? { at, text: `${name}: ${from} → ${node}` } : [];
+  });
 }

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { DaemonStatus, JournalLine } from '../../core/reporting/daemon-status.js';
+import { RecentUptime, type RecentPeriods } from '../../uptime/recent.js';
 import type { CompanionContext } from '../service.js';
 import type { ConsoleErrorAlarmAggregator } from './combined-alarm.js';
 import { EventHistory } from './event-history.js';
@@ -32,6 +33,7 @@ export class StatusPoller {
   readonly #context: CompanionContext;
   readonly #problems: ConsoleErrorAlarmAggregator;
   readonly #peerPoller: PeerPoller;
+  readonly #uptime: RecentUptime;
   #pace = PACE_WITHOUT_VIEWERS;
   #timer: NodeJS.Timeout | undefined;
   #dueAt = Infinity;
@@ -40,6 +42,7 @@ export class StatusPoller {
   constructor(context: CompanionContext, problems: ConsoleErrorAlarmAggregator) {
     this.#context = context;
     this.#problems = problems;
+    this.#uptime = new RecentUptime(context.stateDir);
     this.#peerPoller = new PeerPoller(context, this.past);
   }
 
@@ -96,9 +99,13 @@ export class StatusPoller {
     this.#isPolling = true;
     const silenceTimer = setTimeout(() => this.#publish(true), SILENT_AFTER_MS);
     const daemon = await this.#context.control.status().catch(() => null);
+    const wallMs = Date.now();
     clearTimeout(silenceTimer);
+    const hasViewers = this.#pace === PACE_WITH_VIEWERS;
+    const periods = daemon !== null && hasViewers ? await this.#uptime.read(daemon) : new Map();
     this.#isPolling = false;
-    const isApplied = daemon !== null && this.#problems.attempt('status', () => this.#applyStatus(daemon));
+    const isApplied =
+      daemon !== null && this.#problems.attempt('status', () => this.#applyStatus(daemon, wallMs, periods));
     this.#publish(!isApplied);
     this.#schedulePoll(this.#pace.eachMs);
   }
@@ -108,17 +115,18 @@ export class StatusPoller {
     this.notifyChange();
   }
 
-  #applyStatus(daemon: DaemonStatus): void {
+  #applyStatus(daemon: DaemonStatus, wallMs: number, periods: RecentPeriods): void {
     const { cluster } = this.#context;
     this.past.addStatusChanges(daemon.status);
     if (this.#pace === PACE_WITH_VIEWERS) this.#peerPoller.pollDuePeers(daemon.status);
     this.sight = {
       cluster,
       daemon,
-      wallMs: Date.now(),
+      wallMs,
+      periods,
       ...networkSnapshot(cluster, daemon),
       accounts: this.#peerPoller.currentReports(daemon.status),
-      failover: lastFailover(this.past.all),
+      failover: lastFailover(this.past.all, periods),
     };
   }
 }

@@ -20,6 +20,7 @@ import { timeOfDayAxis } from '../../../src/render/charts/time-axis.js';
 import { ansiColors } from '../../../src/render/text/colors.js';
 import { eventText } from '../../../src/render/text/events-text.js';
 import { inferWiring } from '../../../src/simulation/what-if/wiring.js';
+import type { PackagePeriod } from '../../../src/uptime/recent.js';
 import { emptyNodeStatus } from '../../cli/bare-status.js';
 import { startLab } from '../../kit/simulator.js';
 import { consoleScenario, numberedPackageConfig } from './network.js';
@@ -46,6 +47,7 @@ function consoleSnapshot(cluster: Cluster, status: NodeStatus): ConsoleSnapshot 
     matrices: [],
     accounts,
     attachments: new Map(),
+    periods: new Map(),
     failover: null,
   };
 }
@@ -192,20 +194,27 @@ describe('the event history', () => {
   );
 
   test('the console shows the newest move caused by a fault as the last failover, and ignores planned or unobserved moves', () => {
-    const served = (at: number, peer: string, cause: string, from = 'down'): JournalLine =>
-      line(at, 0, { event: 'service', package: 'web', from, to: 'served', peer, cause });
+    const period = (from: number, kind: PackagePeriod['kind'], node?: string, cause = ''): PackagePeriod => ({
+      kind,
+      from,
+      to: from + 1,
+      node,
+      cause,
+      observer: 'beta',
+    });
     const switched = (at: number, cause: string): JournalLine =>
       line(at, 0, { event: 'switch-done', from: 'eth0', to: 'eth1', cause });
-    const events = [
-      served(1, 'alpha', 'first-placement'),
-      served(2, 'beta', 'node-lost'),
-      served(3, 'alpha', 'operator'),
-      served(4, 'beta', 'node-lost', 'unknown'),
-      switched(5, 'operator'),
+    const web = [
+      period(1, 'served', 'alpha', 'first-placement'),
+      period(2, 'served', 'beta', 'node-lost'),
+      period(3, 'served', 'alpha', 'operator'),
+      period(4, 'unknown'),
+      period(5, 'served', 'beta', 'node-lost'),
     ];
-    expect(lastFailover(events.slice(0, 1))).toBeNull();
-    expect(lastFailover(events)).toEqual({ at: 2, text: 'web: alpha → beta' });
-    expect(lastFailover([...events, switched(6, 'carrier')])).toEqual({ at: 6, text: 'alpha: eth0 → eth1' });
+    const periods = new Map([['web', web]]);
+    expect(lastFailover([], new Map([['web', web.slice(0, 1)]]))).toBeNull();
+    expect(lastFailover([switched(6, 'operator')], periods)).toEqual({ at: 2, text: 'web: alpha → beta' });
+    expect(lastFailover([switched(6, 'carrier')], periods)).toEqual({ at: 6, text: 'alpha: eth0 → eth1' });
   });
 
   test('the event history stays bounded under a flood and keeps the latest event for each subject', () => {

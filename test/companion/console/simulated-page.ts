@@ -38,7 +38,15 @@ export function snapshotOf(cluster: Cluster, status: NodeStatus): ConsoleSnapsho
     inputs: 0,
     status,
   };
-  return { ...networkSnapshot(cluster, daemon), cluster, daemon, wallMs: 0, accounts: new Map(), failover: null };
+  return {
+    ...networkSnapshot(cluster, daemon),
+    cluster,
+    daemon,
+    wallMs: 0,
+    accounts: new Map(),
+    periods: new Map(),
+    failover: null,
+  };
 }
 
 /** A console opens its port long after it was chosen. Until then, the kernel may offer that port to a concurrent test. */

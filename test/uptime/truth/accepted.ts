@@ -60,11 +60,4 @@ export const ACCEPTED: AcceptedDisagreement[] = [
     sites: ['pair+cable', 'pair+all'],
     plays: ['switch-off public'],
   },
-  {
-    kind: 'report is below its bound (lease-over)',
-    reason:
-      'The outage is dated from the end of the lease, because a node cannot tell a dead switch from the loss of its peers.',
-    sites: ['pair+tie', 'three'],
-    plays: ['switch-mute public'],
-  },
 ];

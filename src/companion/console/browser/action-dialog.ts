@@ -32,7 +32,6 @@ export function openActionDialog(button: HTMLElement): void {
     inputById(id).parentElement!.hidden = !isShown[id];
   }
   elementById('cancel').textContent = 'Cancel';
-  confirmButton.hidden = false;
   dialog.showModal();
   scheduleDryRun(0);
 }
@@ -73,9 +72,9 @@ async function confirm(): Promise<void> {
     'warn',
   );
   for (const id of FIELDS) inputById(id).disabled = true;
-  confirmButton.hidden = true;
   elementById('cancel').textContent = 'Close';
-  elementById('cancel').focus();
+  // A second press of Enter must not close the dialog before it shows the result.
+  elementById('outcome').focus();
   try {
     const { ok, text } = await asked;
     if (requestNumber === requestCounter) show(ok ? 'Done' : 'Failed', text, ok ? 'good' : 'bad');
@@ -92,6 +91,7 @@ export function initActionDialog(onName: (name: string) => void): void {
   elementById('action-form').addEventListener('input', () => scheduleDryRun(TYPING_DELAY_MS));
   elementById('action-form').addEventListener('submit', (event) => event.preventDefault());
   elementById('by').addEventListener('change', () => onName(inputById('by').value));
-  elementById('cancel').addEventListener('click', () => dialog.close());
+  // The dialog changes its size after a confirmation, which can put this button under the second half of a double click.
+  elementById('cancel').addEventListener('click', ({ detail }) => detail <= 1 && dialog.close());
   confirmButton.addEventListener('click', () => void confirm());
 }

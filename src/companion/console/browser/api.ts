@@ -16,7 +16,8 @@ export class ServerError extends Error {
 }
 
 export function hasToken(): boolean {
-  if (location.hash.length > 1) {
+  // Any other fragment is the name of a part of the page.
+  if (/^#(?:watch|steer)-/.test(location.hash)) {
     storeToken(location.hash);
     history.replaceState(null, '', location.pathname);
   }

@@ -31,8 +31,17 @@ export function refreshDisplayedTimestamps(root: ParentNode): void {
   for (const element of root.querySelectorAll<HTMLElement>('[data-at]:empty')) {
     const moment = new Date(serverTime.wallMs - serverTime.now + Number(element.dataset['at']));
     const fraction = 'exact' in element.dataset ? `.${String(moment.getMilliseconds()).padStart(3, '0')}` : '';
-    write(element, moment.toTimeString().slice(0, 8) + fraction);
+    write(element, 'exact' in element.dataset ? timeOfDay(moment) + fraction : formatMoment(moment, serverTime.wallMs));
   }
+}
+
+const timeOfDay = (moment: Date): string => moment.toTimeString().slice(0, 8);
+
+/** Returns the local time, with its date unless that is the date of `todayMs`. */
+export function formatMoment(moment: Date, todayMs: number): string {
+  if (moment.toDateString() === new Date(todayMs).toDateString()) return timeOfDay(moment);
+  const local = new Date(moment.getTime() - 60_000 * moment.getTimezoneOffset());
+  return `${local.toISOString().slice(0, 10)} ${timeOfDay(moment)}`;
 }
 
 function nodeKey(node: Node): string {

@@ -2,7 +2,7 @@
 
 import type { LiveUpdate } from '../protocol.js';
 import { streamLiveUpdates, hasToken, requestErrorText, ServerError } from './api.js';
-import { elementById, inputById, patchHtml, serverTime, refreshDisplayedTimestamps } from './dom.js';
+import { elementById, formatMoment, inputById, patchHtml, serverTime, refreshDisplayedTimestamps } from './dom.js';
 import { updatePathChart } from './path-chart.js';
 import { updateTimeline } from './timeline.js';
 
@@ -12,6 +12,7 @@ const RECONNECT_DELAY_MS = 1000;
 
 let connection = new AbortController();
 let timer: number | undefined;
+let statusWallMs = 0;
 
 function setPageState(state: 'waiting' | 'login' | 'live' | 'silent' | 'cut-off', title: string): void {
   document.body.dataset['state'] = state;
@@ -58,9 +59,7 @@ function showDisconnected(why: string): void {
   connection.abort();
   clearTimeout(timer);
   const last =
-    serverTime.wallMs === 0
-      ? ''
-      : ` The information below is from ${new Date(serverTime.wallMs).toTimeString().slice(0, 8)}.`;
+    statusWallMs === 0 ? '' : ` The information below is from ${formatMoment(new Date(statusWallMs), Date.now())}.`;
   elementById('why').textContent = why + last;
   setPageState('cut-off', 'Disconnected · baton');
   timer = setTimeout(connectLiveUpdates, RECONNECT_DELAY_MS);
@@ -69,6 +68,7 @@ function showDisconnected(why: string): void {
 function applyUpdate(update: LiveUpdate): void {
   const { now, wallMs, title, isSilent, isLarge, hasPackages, isLinkMonitor, maySteer, pastVersion, regions } = update;
   Object.assign(serverTime, { now, wallMs });
+  statusWallMs = update.statusWallMs;
   for (const [name, html] of Object.entries(regions)) patchHtml(elementById(name), html);
   refreshDisplayedTimestamps(document);
   document.body.classList.toggle('large', isLarge);

@@ -1,9 +1,10 @@
 /** Maps events to the states of a package's lane in the timeline. */
 
-import type { LaneState } from '../../../render/charts/lane.js';
+import type { LaneSegment, LaneState } from '../../../render/charts/lane.js';
 import type { NodeLogEntry } from '../../../render/charts/node-history.js';
 import { eventSentence, isServiceStateUnknown } from '../../../render/events/sentence.js';
 import type { PaletteColorName } from '../../../render/html/palette.js';
+import type { PackagePeriod } from '../../../uptime/recent.js';
 import { UNKNOWN_STATE, stateLabel } from '../snapshot.js';
 
 type NodeColor = (node: string) => PaletteColorName;
@@ -55,4 +56,29 @@ function nodeEventReader(name: string, toneOf: NodeColor): LaneReader {
     };
     return lastState;
   };
+}
+
+/** Replaces the parts of this node's own lane about which another node knew better, as `baton report` does. */
+export function withPeriodsOfPeers(
+  segments: readonly LaneSegment[],
+  periods: readonly PackagePeriod[],
+  self: string,
+  toneOf: NodeColor,
+): LaneSegment[] {
+  let all = [...segments];
+  for (const { kind, from: fromMs, to: toMs, node = '', observer } of periods) {
+    if (observer === self || kind === 'unknown') continue;
+    const states: Record<typeof kind, LaneState> = {
+      served: { tone: toneOf(node), text: node },
+      out: { tone: 'bad', text: 'down' },
+      halted: { tone: 'quiet', text: stateLabel('halted') },
+    };
+    const detail = observer === '' ? 'All its nodes were off' : `${states[kind].text}, as recorded by ${observer}`;
+    const outside = all.flatMap((it) => [
+      { ...it, toMs: Math.min(it.toMs, fromMs) },
+      { ...it, fromMs: Math.max(it.fromMs, toMs) },
+    ]);
+    all = [...outside.filter((it) => it.toMs > it.fromMs), { ...states[kind], detail, fromMs, toMs }];
+  }
+  return all.sort((a, b) => a.fromMs - b.fromMs);
 }

@@ -8,6 +8,7 @@ import type { NodeStatus } from '../../../core/status.js';
 import { markup, type Markup } from '../../../render/html/markup.js';
 import { measuredPaths, pathKey } from '../../../render/measured-paths.js';
 import { formatAttachment } from '../../../render/text/fault-text.js';
+import { formatTimeSpan } from '../../../render/text/words.js';
 import type { PathChartRequest, PathChartResponse } from '../protocol.js';
 import { attachmentsByNic, compareNames } from '../wiring.js';
 import { pathChart, smallPathChart, type ChartRange } from './path-chart.js';
@@ -57,7 +58,14 @@ export async function pathsView(
   const detail = await control.linkHistory({ from: shown.from, to: shown.to, spanMs, stepMs });
   const large = pathChart(detail.paths[0]?.points ?? [], rangeOf(detail, stepMs), request.widthPx);
   const small = smallCharts(paths, shown, rangeOf(history, stepOf(spanMs, SMALL_CHART_POINTS)), request);
-  return { html: markup`<div class="large-chart">${heading(shown, status)}${large}</div>${small}`.source, refreshMs };
+  const shortened =
+    spanMs < request.spanMs
+      ? markup`<p class="muted">The charts show only the last ${formatTimeSpan(spanMs)}, because nothing earlier is recorded in the selected range.</p>`
+      : null;
+  return {
+    html: markup`${shortened}<div class="large-chart">${heading(shown, status)}${large}</div>${small}`.source,
+    refreshMs,
+  };
 }
 
 function stepOf(spanMs: Ms, points: number): Ms {

@@ -83,6 +83,6 @@ function nodesTile({ cluster, daemon: { status } }: ConsoleSnapshot): Markup {
 }
 
 function failoverTile({ failover }: ConsoleSnapshot): Markup {
-  if (failover === null) return tile('Last failover', null, 'none', 'in the recent event log');
+  if (failover === null) return tile('Last failover', null, 'none', 'in the recent logs');
   return tile('Last failover', null, markup`${elapsedTime(failover.at)} ago`, failover.text);
 }

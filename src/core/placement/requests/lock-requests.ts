@@ -6,7 +6,7 @@
 import { isPlacementFrozen } from '../../membership/leases/maintenance.js';
 import { hasMoveInProgress, drainingNodeOf } from '../../membership/moves/move.js';
 import type { OperatorOverrides } from '../../membership/replication/cluster-state.js';
-import type { ClusterRequest, LockParameters } from '../../request.js';
+import { lockSpanText, type ClusterRequest, type LockParameters } from '../../request.js';
 import { whyNodeIsUnavailable, packageNamesPlacedOn } from '../candidates/eligibility.js';
 import { dependencyGroup } from '../candidates/group.js';
 import { areLocksWithinSizeLimit, withLockDuration, findLock, withLock, type LockKey } from '../candidates/locks.js';
@@ -22,7 +22,7 @@ const planned = (overrides: OperatorOverrides, text: string): PlanningResult => 
 export function planLock(
   snapshot: ClusterSnapshot,
   key: LockKey,
-  { owner, reason, forMs, adopts }: LockParameters & { adopts?: string[] },
+  { owner, reason, forMs, adopts, dryRun }: LockParameters & { adopts?: string[] },
 ): PlanningResult {
   const { orders: overrides, placements } = snapshot.clusterState;
   if ((overrides.locks?.[key]?.owner ?? owner) !== owner) {
@@ -38,15 +38,17 @@ export function planLock(
       refused: 'the cluster state has no room for more locks. Remove some locks, or use shorter reasons',
     };
   }
-  return planned(
-    next,
-    `${snapshot.wording.reason(findLock(next, key)!)}${isDown ? '. The package is not running, and will not start while it is locked' : ''}`,
-  );
+  const text = dryRun
+    ? `${key} would be locked by ${owner} (${reason}) ${lockSpanText(forMs)}`
+    : snapshot.wording.reason(findLock(next, key)!);
+  return planned(next, `${text}${isDown ? '. The package is not running, and will not start while it is locked' : ''}`);
 }
 
-export function planUnlock({ clusterState: { orders: overrides } }: ClusterSnapshot, key: LockKey): PlanningResult {
-  if (findLock(overrides, key) === null) return { done: `${key} is not locked` };
-  return planned(withLock(overrides, key, null), `${key} is unlocked`);
+export function planUnlock({ clusterState, wording }: ClusterSnapshot, key: LockKey, dryRun = false): PlanningResult {
+  const lock = findLock(clusterState.orders, key);
+  if (lock === null) return { done: `${key} is not locked` };
+  const text = dryRun ? `${wording.reason(lock)} and would be unlocked` : `${key} is unlocked`;
+  return planned(withLock(clusterState.orders, key, null), text);
 }
 
 function unlockText({ clusterState, wording }: ClusterSnapshot, key: LockKey): string | null {

@@ -54,9 +54,9 @@ export function planRequest(
     case 'node-lock':
       return planLock(snapshot, `node ${request.node}`, request);
     case 'package-unlock':
-      return planUnlock(snapshot, `package ${request.package}`);
+      return planUnlock(snapshot, `package ${request.package}`, request.dryRun);
     case 'node-unlock':
-      return planUnlock(snapshot, `node ${request.node}`);
+      return planUnlock(snapshot, `node ${request.node}`, request.dryRun);
     case 'node-run':
       return runNode(snapshot, request.node);
     case 'node-halt':

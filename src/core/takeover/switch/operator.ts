@@ -1,11 +1,10 @@
 /** Handles an operator's requests about interface failover: a manual switch to another interface, a lock, and an unlock. */
 
-import type { Ms } from '../../../base/time.js';
 import { hasConfiguredNic, configuredNicNames } from '../../health/interfaces/nic-index.js';
 import { describeNicHealth } from '../../health/interfaces/verdict.js';
 import { isClusterRequest } from '../../io/request-fields.js';
 import type { Cause } from '../../reporting/cause.js';
-import type { OperatorAnswer, OperatorRequest, RefusalCode } from '../../request.js';
+import { lockSpanText, type OperatorAnswer, type OperatorRequest, type RefusalCode } from '../../request.js';
 import { logEvent } from '../alarms.js';
 import type { TakeoverContext } from '../context.js';
 import { saveRunDirectoryRecord } from '../daemon-run/run-record.js';
@@ -134,8 +133,7 @@ function lock(context: TakeoverContext, request: OperatorRequest & { ask: 'link-
   }
   const held = state.locks[nic];
   if (held && held.owner !== owner) return refusal('locked', `${nic} ${lockedByText(held.owner, held.reason)}`);
-  const span = forMs === undefined ? 'until it is unlocked' : `for ${formatLockDuration(forMs)}`;
-  const text = `${nic} ${request.dryRun ? 'would be' : 'is'} excluded from automatic failover ${span}. Addresses still move away from it if it loses carrier`;
+  const text = `${nic} ${request.dryRun ? 'would be' : 'is'} excluded from automatic failover ${lockSpanText(forMs)}. Addresses still move away from it if it loses carrier`;
   if (request.dryRun) return { ok: true, text };
   state.locks[nic] = forMs === undefined ? { owner, reason } : { owner, reason, until: now + forMs };
   for (const net of Object.values(state.nets)) net.dirty = true;
@@ -174,8 +172,4 @@ function releaseLock(context: TakeoverContext, nic: string, cause: Cause): void 
   delete state.locks[nic];
   for (const net of Object.values(state.nets)) net.dirty = true;
   logEvent(context, { event: 'link-unlocked', nic, cause, evidence: { ...held } });
-}
-
-function formatLockDuration(ms: Ms): string {
-  return ms % 60_000 === 0 ? `${ms / 60_000}m` : `${ms / 1000}s`;
 }
