@@ -115,7 +115,8 @@ describe.skipIf(lacks !== null)(`a web console that is overtaken by events (${la
     await waitUntilOn('beta');
     await lab.runUntil(lab.now() + 8000);
     const repairedAt = (await statusOf('alpha')).now;
-    for (const fault of cuts) await lab.clearFault(fault);
+    // If eth0 returned first, the move of the addresses to it would be a later failover.
+    for (const fault of cuts.toReversed()) await lab.clearFault(fault);
     await waitForText(page, '#facts', /Last failover.*vip: alpha → beta/s);
 
     const ageOn = async (node: string): Promise<number> => {
