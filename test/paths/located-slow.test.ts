@@ -77,7 +77,7 @@ test.each([
   await lab.runUntil(NAMED_WITHIN_MS);
   const [own, ...others] = await Promise.all(HOSTS.map(async (host) => (await lab.status(host))!));
   const problems = diagnose(own!, others);
-  expect(problems.flatMap((it) => [it, ...it.related])).toHaveLength(HOSTS.length);
+  expect(problems.flatMap((it) => [it, ...it.related])).toHaveLength(HOSTS.length + places - 1);
   expect(problems.length > 1).toBe(places > 1);
 });
 

@@ -7,8 +7,9 @@ import type { Ms } from '../../base/time.js';
 import { isSamePart } from '../../render/fault-parts.js';
 import { placeText } from '../../render/text/fault-text.js';
 import type { Condition } from './conditions.js';
-import type { Problem } from './tracker.js';
 import type { WatchedPaths } from './watched-paths.js';
+
+type Problem = Condition & { hasBegun: boolean };
 
 /** The paths of one fault do not all show it at once, so a further problem on a network waits for this time. */
 const FURTHER_PROBLEM_DELAY_MS: Ms = 10_000;

@@ -27,7 +27,7 @@ import { failbackHeldUntil, isAvoidedForLoss } from './interfaces/verdict.js';
 import { verdictLabel } from './interfaces/verdict.js';
 import { describeLink } from './link-details/readings.js';
 import { bridgedNetConfig, bridgedNetName } from './poller/bridged.js';
-import { receptionTimesInReport } from './poller/connectivity.js';
+import { receptionTimesInReport } from './poller/reception-times.js';
 import { missedFramesThreshold, fullPollIntervalMs, pollGraceMs, worstNetFrameLossRate } from './poller/window.js';
 import { linkQualityStatus } from './quality/quality.js';
 import { withoutStartingPeers } from './quality/starting-peers.js';

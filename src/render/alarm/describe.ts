@@ -79,8 +79,9 @@ export function describeAlarm(
  * the usual advice is then wrong. Returns undefined otherwise.
  */
 function actionForCause({ what: code, about, details }: Alarm, { alarms }: NodeStatus): string | undefined {
-  if (code === 'heartbeats-blocked' && details['isOneWay'])
+  if (code === 'heartbeats-blocked' && details['isOneWay']) {
     return 'Check the cables and switch ports between the nodes.';
+  }
   if (code !== 'no-quorum' && code !== 'node-lost') return undefined;
   const cause = findPeerKeyOrConfigMismatchAlarm(
     alarms.filter((it) => code === 'no-quorum' || it.about.node === about.node),

@@ -30,8 +30,9 @@ function* judgeStatuses({ statuses }: Statements, truth: Truth): Iterable<Untrut
       .during(at)
       .find((it) => at - it.from >= LAG_S && it.kind !== 'router' && truth.isMeasurable(it, at));
     if (verdict?.isHealthy && missed) yield { kind: 'healthy during a fault', text: `${where} misses ${missed.text}` };
-    if (verdict?.isHealthy === false && recent.length === 0)
+    if (verdict?.isHealthy === false && recent.length === 0) {
       yield { kind: 'wrong blame', text: `${where}: ${verdict.text}` };
+    }
     for (const { kind, about, text, action } of problems) {
       const claim = { event: kind, node: about.node, observer: host, text: `${text} ${action}` };
       if (truth.causesOf(recent, claim).length === 0) yield { kind: 'wrong blame', text: `${where}: ${claim.text}` };

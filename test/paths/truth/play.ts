@@ -9,6 +9,7 @@ import { verdictWithoutProblems } from '../../../src/cli/output/verdict-text.js'
 import { HOUR_MS, type LinkHistory } from '../../../src/client/link-history.js';
 import type { NotificationMessage } from '../../../src/companion/notify/message.js';
 import { Notifier } from '../../../src/companion/notify/notifier.js';
+import type { Outbox } from '../../../src/companion/notify/outbox.js';
 import { emptySingleEventState } from '../../../src/companion/notify/single-events.js';
 import type { JournalLine } from '../../../src/core/reporting/daemon-status.js';
 import type { LinkFaultStatus } from '../../../src/core/reporting/link-status.js';
@@ -100,7 +101,7 @@ class Observer {
     this.#host = host;
     this.#stateDir = stateDir;
     this.history = new LinkHistoryLog(stateDir);
-    const outboxes = RECEIVERS.map(({ name }) => [
+    const outboxes = RECEIVERS.map(({ name }): [string, Outbox] => [
       name,
       { sending: null, waiting: [], dropped: 0, sentAt: {}, trouble: null },
     ]);
@@ -169,16 +170,18 @@ export async function play({ site, steps }: History, seed = 1): Promise<Statemen
     seed,
     stepped(node, _input, actions) {
       const time = (): string => new Date(EPOCH_MS + 1000 * said.end).toISOString();
-      for (const it of actions)
+      for (const it of actions) {
         if (it.kind === 'journal') observers.get(node)!.lines.push({ ...it.entry, node, time: time() });
+      }
     },
   });
   const running = (): [string, Daemon][] => [...lab.network.daemons].filter(([, daemon]) => daemon.awake);
   const runFor = async (seconds: number): Promise<void> => {
     for (let left = seconds; left > 0; left--) {
       await lab.runUntil(1000 * ++said.end);
-      for (const [host, daemon] of running())
+      for (const [host, daemon] of running()) {
         said.messages.push(...(await observers.get(host)!.observe(daemon, said.end)));
+      }
     }
     if (seconds > 0) said.statuses.push(...running().map(([, daemon]) => readStatus(daemon, said.end)));
   };

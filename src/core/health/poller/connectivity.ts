@@ -11,6 +11,7 @@ import type { NetState, PeerNicReport, NicState, NicKey } from '../interfaces/ni
 import { nicKey, type HealthContextWithoutActions } from '../state.js';
 import { reportedPingTargetState } from '../targets/target.js';
 import { updateLossEstimate } from './loss-estimate.js';
+import { receptionTimesInReport } from './reception-times.js';
 import { pollGraceMs, worstRecordedFrameLossRate, worstNicFrameLossRate } from './window.js';
 
 /**
@@ -130,29 +131,6 @@ function withoutListedNics(
     .filter(({ at }) => at >= reportedAfter)
     .map(({ at, heard }) => ({ at, heard: heard.filter(({ node, nic }) => !keys.has(nicKey(node, nic))) }))
     .filter(({ heard }) => heard.length > 0);
-}
-
-/**
- * Caches the result of `receptionTimesInReport`. A report never changes, and it is queried on every frame while a
- * failure is suspected.
- */
-const receptionCache = new WeakMap<PeerNicReport, Record<NicKey, { at: Ms; said: Ms }>>();
-
-/**
- * Returns, for each sender in a peer NIC's report, when that NIC last received from it (`at`) and when this was
- * reported (`said`), in local time. It is computed lazily, because it is not needed in steady state.
- */
-export function receptionTimesInReport(report: PeerNicReport): Record<NicKey, { at: Ms; said: Ms }> {
-  const known = receptionCache.get(report);
-  if (known) return known;
-  const all: Record<NicKey, { at: Ms; said: Ms }> = {};
-  for (const { at: said, heard } of report.entries) {
-    for (const { node, nic, agoMs } of heard) {
-      all[nicKey(node, nic)] = { at: agoMs === AGE_NO_FRAME_RECEIVED ? NEVER : said - agoMs, said };
-    }
-  }
-  receptionCache.set(report, all);
-  return all;
 }
 
 /** Returns the last time at which any NIC of that node received a frame from the NIC `of`, according to its reports. */

@@ -14,7 +14,8 @@
 import { NEVER, type Ms } from '../../../base/time.js';
 import type { NetState, NicKey, NicState } from '../interfaces/nic-state.js';
 import { nicsWithCarrier, nodeOf, type HealthContextWithoutActions } from '../state.js';
-import { receptionTimesInReport, TURNS_MAX } from './connectivity.js';
+import { TURNS_MAX } from './connectivity.js';
+import { receptionTimesInReport } from './reception-times.js';
 import { fullPollIntervalMs, pollGraceMs } from './window.js';
 
 /**

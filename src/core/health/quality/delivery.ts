@@ -11,8 +11,8 @@ import { unpackNicHealth, unpackNicHealthReason } from '../../wire/nic-report.js
 import { configuredNicNames } from '../interfaces/nic-index.js';
 import type { NetState } from '../interfaces/nic-state.js';
 import { bridgedNetConfig } from '../poller/bridged.js';
-import { receptionTimesInReport } from '../poller/connectivity.js';
 import { buildConnectivityMatrix, type ConnectivityMatrix } from '../poller/matrix.js';
+import { receptionTimesInReport } from '../poller/reception-times.js';
 import { fullPollIntervalMs, missedFramesThreshold, worstNetFrameLossRate } from '../poller/window.js';
 import type { HealthContextWithoutActions } from '../state.js';
 import { paceOf } from './pace.js';

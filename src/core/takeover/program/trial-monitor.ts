@@ -25,9 +25,11 @@ export function scheduleTrialMonitor(
   program: PackageProgram,
 ): void {
   const { commands, everyMs, startTimeoutMs, timeoutMs } = program;
-  if (!isOnProbation(env) || commands.monitor === undefined || run.monitoring === 'passed') delete run.trial;
-  else
+  if (!isOnProbation(env) || commands.monitor === undefined || run.monitoring === 'passed') {
+    delete run.trial;
+  } else {
     run.trial ??= { dueAt: now + RETRY_MS, until: now + Math.min(everyMs, startTimeoutMs ?? timeoutMs), timeouts: 0 };
+  }
 }
 
 /** `isExtra` means that neither a regular nor an early monitor was due. */

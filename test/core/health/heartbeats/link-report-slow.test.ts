@@ -3,7 +3,7 @@ import { TIMING_PROFILES } from '../../../../src/config/timing.js';
 import * as health from '../../../../src/core/health/health.js';
 import { buildLinkReports } from '../../../../src/core/health/heartbeats/link-report.js';
 import { verdictLabel as describeVerdict } from '../../../../src/core/health/interfaces/verdict.js';
-import { receptionTimesInReport } from '../../../../src/core/health/poller/connectivity.js';
+import { receptionTimesInReport } from '../../../../src/core/health/poller/reception-times.js';
 import {
   decodeConnectivityReport,
   decodePingTargetReport,

@@ -74,7 +74,7 @@ test('a trunk that is dead in one direction is not taken for a firewall', async 
   await inject('drop-trunk a-b');
   await wait(45);
   expect((await quality()).faults).toMatchObject([{ kind: 'trunk', failsFrom: 0 }]);
-  expect(problems(await status())).toEqual([expect.stringMatching(/^paths-dead .*(path-down|heartbeats-blocked)/)]);
+  expect(problems(await status())).toEqual(['paths-dead node-lost']);
 });
 
 test('the ping target is not blamed for the loss that it saw through a cable that has been repaired', async () => {
