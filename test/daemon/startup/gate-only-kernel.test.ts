@@ -70,7 +70,7 @@ describe.skipIf(!asRoot)('the gate before any daemon (needs root)', () => {
     'a ruleset that is saved after --gate-only loads again (batond 0.12.0 owned the gate before: %s)',
     { timeout: TIMEOUT_MS },
     async (wasOwned) => {
-      if (wasOwned)
+      if (wasOwned) {
         await ns.call(
           FORMER,
           'leaveFormerGate',
@@ -78,6 +78,7 @@ describe.skipIf(!asRoot)('the gate before any daemon (needs root)', () => {
           0,
           NFT_TABLE_F_OWNER | NFT_TABLE_F_PERSIST,
         );
+      }
       expect(await makeGate('alpha')).toContain('was created');
       ns.run('nft', `flush ruleset\n${ns.run('nft', 'list', 'ruleset')}`);
       expect(await makeGate('alpha')).toContain('was created');
