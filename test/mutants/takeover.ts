@@ -56,8 +56,8 @@ export const TAKEOVER_MUTANTS: readonly Mutant[] = [
     edits: [
       {
         file: 'src/core/takeover/switch/plan-routes.ts',
-        find: "    for (const route of toDelete.reverse()) {\n      plan.push({ do: 'delete-route', route }, {",
-        replace: "    for (const route of toDelete.slice(0, 0)) {\n      plan.push({ do: 'delete-route', route }, {",
+        find: '    for (const route of toDelete.reverse()) {\n      plan.push(\n',
+        replace: '    for (const route of toDelete.slice(0, 0)) {\n      plan.push(\n',
       },
     ],
     caughtBy: ['S7'],

@@ -70,9 +70,21 @@ export function planIpv6RouteMoves(plan: KernelChangePlan, input: AddressMovePla
   }
   return () => {
     for (const route of toDelete.reverse()) {
-      plan.push({ do: 'delete-route', route }, { do: hasGateway(route) ? 'replace-route' : 'append-route', route });
+      plan.push(
+        { do: 'delete-route', route: withoutNextHopsOver(route, input.target.nic) },
+        { do: hasGateway(route) ? 'replace-route' : 'append-route', route },
+      );
     }
   };
+}
+
+/**
+ * If a network manager adds its route to the primary while baton's copy is on a standby, the kernel merges both into a
+ * multipath route. Deleting that route deletes each of its next hops, which would include the one on the target.
+ */
+function withoutNextHopsOver(route: Route, nic: string): Route {
+  const nextHops = route.nextHops?.filter((hop) => hop.nic !== nic) ?? [];
+  return nextHops.length === 0 ? route : { ...route, nextHops };
 }
 
 interface RouteMove {
