@@ -138,7 +138,7 @@ test("a console action needs a prior dry run, runs only once and is logged with 
   expect(both.map(({ ok }) => ok).sort()).toEqual([false, true]);
   const move = { ask: 'package-move', package: 'web', to: 'beta' };
   expect(page.seen.asked).toEqual(
-    [true, false].map((dryRun) => ({ ...move, dryRun, by: 'web console, admin token, from 127.0.0.1' })),
+    [true, true, false].map((dryRun) => ({ ...move, dryRun, by: 'web console, admin token, from 127.0.0.1' })),
   );
   expect(page.requesters).toEqual(Array(2).fill('web console, admin token, from 127.0.0.1'));
   const evidence = { by: 'Ann', role: 'admin', address: '127.0.0.1', to: 'beta' };
