@@ -9,10 +9,10 @@ import { FLOATING_V4, FloatingBench, packageWithAddresses } from './floating-ben
 const LEASE: Address = { family: 4, local: '10.77.0.1', prefixLength: 24, scope: 0, flags: 0, validS: 3600 };
 
 /** The node leases its address, and its standby is dead, so that nothing moves there. */
-function serving(address: string): FloatingBench {
+function serving(address: string, own = LEASE): FloatingBench {
   const kernel = new ModelKernel();
   for (const [i, nic] of ['eth0', 'eth1'].entries()) kernel.addNic(nic, i + 2, { ...SETTINGS_AT_BOOT });
-  kernel.apply({ do: 'add-address', nic: 'eth0', address: LEASE });
+  kernel.apply({ do: 'add-address', nic: 'eth0', address: own });
   const bench = new FloatingBench(
     { packages: [packageWithAddresses('web', address)], addresses: ['10.77.0.1/24'] },
     kernel,
@@ -78,6 +78,20 @@ describe('an interface that was cleared with its carrier', () => {
     bench.start().grant({ web: 6 });
     bench.pass(10_000);
     expect(addressesOf(bench)).toEqual([]);
+  });
+
+  it('gets its static address only a second after the carrier, if batond restarted before it was cleared', () => {
+    const bench = serving(FLOATING_V4, { family: 4, local: '10.77.0.1', prefixLength: 24, scope: 0, flags: 0 });
+    setCarrier(bench, false);
+    bench.start();
+    bench.pass(2000);
+    clearInterface(bench);
+    bench.pass(10_000);
+    setCarrier(bench, true);
+    bench.pass(200);
+    expect(addressesOf(bench)).toEqual([]);
+    bench.pass(1500);
+    expect(addressesOf(bench)).toContain('10.77.0.1/24');
   });
 });
 
