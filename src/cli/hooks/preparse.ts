@@ -1,5 +1,8 @@
 import { Errors, type Hook, type Interfaces } from '@oclif/core';
 
+/** By default, oclif waits only 10 ms for a piped argument, which a busy host needs to read it. */
+const STDIN_TIMEOUT_MS = 1000;
+
 /** Several lines are a piped file, which may hold passwords, so the error does not quote them. */
 function refuseSeveralPipedLines(name: string, argument: Interfaces.Arg<unknown>, argv: readonly string[]): void {
   const { parse, options } = argument;
@@ -22,6 +25,7 @@ function refuseSeveralPipedLines(name: string, argument: Interfaces.Arg<unknown>
  * As a hook, this also covers the commands of oclif's plugins. Scripts may still pipe in one line as a required argument.
  */
 const limitArgumentsFromStdin: Hook.Preparse = ({ argv, options }) => {
+  process.env['OCLIF_STDIN_TIMEOUT_MS'] ??= String(STDIN_TIMEOUT_MS);
   for (const [name, argument] of Object.entries(options.args ?? {})) {
     if (argument.required) refuseSeveralPipedLines(name, argument, argv);
     else argument.ignoreStdin = true;
