@@ -14,14 +14,14 @@ export const REPOSITORY_ROOT = fileURLToPath(new URL('../..', import.meta.url));
 export function createProjectWithClient(): string {
   const folder = createTempDirectory('project');
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-  const fromCore = [
+  const imported = [
     'base/back-off',
     'base/supported-version',
-    'event-catalog',
-    'request',
-    'reporting/placement-causes',
-  ].map((name) => `dist/src/core/${name}.js`);
-  for (const path of ['package.json', 'dist/src/client', ...fromCore]) {
+    'core/event-catalog',
+    'core/request',
+    'core/reporting/placement-causes',
+  ].map((name) => `dist/src/${name}.js`);
+  for (const path of ['package.json', 'dist/src/client', ...imported]) {
     cpSync(join(REPOSITORY_ROOT, path), join(folder, 'node_modules/baton', path), { recursive: true });
   }
   return folder;

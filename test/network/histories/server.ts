@@ -17,7 +17,7 @@ const VOLATILE = /^\d+: |\\.*valid_lft.*|expires -?\d+sec|nhid \d+|tentative|nod
 /** After a restart, systemd-networkd 252 renews a leased address without its metric, whether or not baton runs. */
 const METRIC_OF_LEASE = /(?<=inet 10\.77\.0\.\d\/24|proto kernel scope link src 10\.77\.0\.\d) metric 1024/;
 /** NetworkManager adds this route if it activates the primary while the subnet's route is on the standby, and keeps it. */
-const ROUTE_TO_GATEWAY = /^10\.77\.0\.253 dev eth0 (?:table 77 )?proto static scope link/;
+const ROUTE_TO_GATEWAY = /^(?:10\.77\.0\.25[34]|fd77::f[de]) dev eth0 (?:table 77 )?proto static /;
 /** RFC 2131 section 4.1 limits the time between two attempts to 64 s. */
 const DHCP_BACK_OFF_MAX_MS = 70_000;
 
