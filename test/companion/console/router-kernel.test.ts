@@ -131,6 +131,7 @@ describe('access control', () => {
 });
 
 test("a console action needs a prior dry run, runs only once and is logged with the user's name", async () => {
+  page.seen.asked.length = page.requesters.length = 0;
   expect((await outcomeOf('confirm', { ...MOVE, confirmation: 'made up' })).ok).toBe(false);
   const { confirmation } = await outcomeOf('dry-run', MOVE);
   expect(page.seen.notes).toEqual([]);
@@ -140,7 +141,7 @@ test("a console action needs a prior dry run, runs only once and is logged with 
   expect(page.seen.asked).toEqual(
     [true, true, false].map((dryRun) => ({ ...move, dryRun, by: 'web console, admin token, from 127.0.0.1' })),
   );
-  expect(page.requesters).toEqual(Array(2).fill('web console, admin token, from 127.0.0.1'));
+  expect(page.requesters).toEqual(Array(3).fill('web console, admin token, from 127.0.0.1'));
   const evidence = { by: 'Ann', role: 'admin', address: '127.0.0.1', to: 'beta' };
   expect(page.seen.notes).toMatchObject(
     ['asked', 'done'].map((to) => ({ event: 'console', package: 'web', to, evidence })),
