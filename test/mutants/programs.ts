@@ -90,7 +90,7 @@ export const PROGRAM_MUTANTS: readonly Mutant[] = [
   {
     name: 'monitor-ignored',
     plants: 'a failed monitor command is ignored',
-    edits: edit('program/monitoring', "finding === 'ill' || ", ''),
+    edits: edit('program/monitoring', "finding !== 'ill' && run.silences", 'run.silences'),
     caughtBy: ['L1'],
     aim: 'programs-die',
     seed: 1,
