@@ -3,7 +3,7 @@
  *
  * Proves: docs/recipes/redis.md, docs/samples/redis.yaml
  *
- * In CI, the scenarios leader-followed and two-leaders cover this feature.
+ * In CI, test/simulation/scenarios-slow.test.ts covers this feature, with the scenarios leader-followed and two-leaders.
  * @module-tag release
  */
 
