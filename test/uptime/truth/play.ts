@@ -93,7 +93,14 @@ class Observer {
     });
     const report = this.cluster.report(this.node).packages[0]!;
     const daemon = { status: this.#status };
-    const snapshot = { ...situation, daemon, accounts: new Map(), attachments: new Map(), matrices: [] };
+    const snapshot = {
+      ...situation,
+      daemon,
+      accounts: new Map(),
+      attachments: new Map(),
+      periods: new Map(),
+      matrices: [],
+    };
     const [packages] = buildTimelineLaneGroups(snapshot as unknown as ConsoleSnapshot, this.#console.own);
     const shiftMs = lab.now() - this.#status.now;
     return {
