@@ -60,4 +60,11 @@ export const ACCEPTED: AcceptedDisagreement[] = [
     sites: ['pair+cable', 'pair+all'],
     plays: ['switch-off public'],
   },
+  {
+    kind: 'report is too short (lease-over)',
+    reason:
+      'The outage is a lower bound from the end of the lease, because a node cannot tell a dead switch from the loss of its peers.',
+    sites: ['pair+tie', 'three'],
+    plays: ['switch-mute public'],
+  },
 ];
