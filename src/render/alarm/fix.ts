@@ -13,8 +13,8 @@ export interface Fix {
   /** The node on which to run the command. If it is absent, any node that has a quorum will do. */
   node?: string;
   /**
-   * What must be true first, as the beginning of a sentence. Complete sentences may precede it. The command is never
-   * shown without it.
+   * The precondition of the command, written as the beginning of a sentence. Complete sentences may precede it. The
+   * command is never shown without it.
    */
   condition?: string;
 }
