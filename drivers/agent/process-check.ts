@@ -1,9 +1,9 @@
 /** The `process` check: finds a live process by its name. */
 
-import { readFileSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
 import type { CheckFailure } from '../../src/core/input.js';
+import { readProcessStat, type ProcessStat } from '../process-stat.js';
 import { findProcessHiding } from './process-hiding.js';
 
 /**
@@ -38,39 +38,29 @@ export async function whyProcessCheckFails(name: string, signal: AbortSignal): P
 /** Returns whether the process that last passed the check has not exited. */
 export function isLastMatchPresent(name: string): boolean {
   const pid = lastSeen.get(name);
-  try {
-    return pid !== undefined && readStat(pid).state !== 'zombie';
-  } catch {
-    return false;
-  }
+  const stat = pid === undefined ? null : readProcessStat(pid);
+  return stat !== null && stateFrom(stat) !== 'zombie';
 }
 
 type ProcessState = 'alive' | 'stopped' | 'zombie';
 
-/** Throws if the process does not exist. */
-function readStat(pid: string): { ownName: string; parent: number; state: ProcessState } {
-  const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-  const nameEnd = stat.lastIndexOf(')');
-  // Split /proc/PID/stat after the process name, which yields the third and later fields of proc_pid_stat(5).
-  const fields = stat.slice(nameEnd + 2).split(' ', 18);
-  const [letter, parent] = fields;
+function stateFrom({ state, threads }: ProcessStat): ProcessState {
   // A process whose first thread has exited is listed as a zombie while its other threads run.
-  const hasExited = letter === 'X' || (letter === 'Z' && Number(fields[17]) <= 1);
-  const state = hasExited ? 'zombie' : letter === 'T' ? 'stopped' : 'alive';
-  return { ownName: stat.slice(stat.indexOf('(') + 1, nameEnd), parent: Number(parent), state };
+  if (state === 'X' || (state === 'Z' && threads <= 1)) return 'zombie';
+  return state === 'T' ? 'stopped' : 'alive';
 }
 
 /** Returns the process's state, or null if neither its name nor the file name in its first argument equals `name`. */
 async function stateOf(pid: string, name: string): Promise<ProcessState | null> {
+  const stat = readProcessStat(pid);
+  if (stat === null || Number(pid) === process.pid || stat.parent === process.pid) return null;
   try {
-    const { ownName, parent, state } = readStat(pid);
-    if (Number(pid) === process.pid || parent === process.pid) return null;
-    if (ownName !== name || ownName === 'node') {
+    if (stat.name !== name || stat.name === 'node') {
       const [program = '', ...args] = (await commandLineOf(pid)).split('\0');
-      if (ownName !== name && basename(program) !== name) return null;
+      if (stat.name !== name && basename(program) !== name) return null;
       if (BATON_SCRIPT.test(basename(args.find((it) => !it.startsWith('-')) ?? ''))) return null;
     }
-    return state;
+    return stateFrom(stat);
   } catch {
     return null;
   }

@@ -8,24 +8,18 @@
  *       └ the PID of the owning process
  */
 
-import { readFileSync } from 'node:fs';
 import { readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { readProcessStat } from '../process-stat.js';
 import { unmountBelow } from './disk.js';
 import { runUnchecked } from './shell.js';
 
 const NAME = /^bt(\d+)-([0-9a-z]+)-\d+(?:-[\w-]+)?$/;
 
-/** Returns a process's start time (field 22 of /proc/PID/stat, see proc(5)), or null if the process does not exist. */
+/** Returns a process's start time, or null if the process does not exist. */
 function processStartTime(pid: number): string | null {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
-    const ticks = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
-    return Number(ticks).toString(36);
-  } catch {
-    return null;
-  }
+  return readProcessStat(pid)?.startTicks.toString(36) ?? null;
 }
 
 let labs = 0;

@@ -2,6 +2,7 @@
 
 import { readlinkSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { readProcessStat } from '../../drivers/process-stat.js';
 import { listDirectoryOrEmpty, readFileOrNull } from './host-files.js';
 
 export interface KeepalivedProcess {
@@ -29,12 +30,10 @@ export function sharesNetworkNamespace(pid: number): boolean {
 /** Lists the living keepalived processes in this network namespace. */
 export function listKeepalivedProcesses(): KeepalivedProcess[] {
   return listDirectoryOrEmpty('/proc').flatMap((entry) => {
-    const stat = /^\d+$/.test(entry)
-      ? /^\d+ \(keepalived\) [^ZX] (\d+)/.exec(readFileOrNull(`/proc/${entry}/stat`) ?? '')
-      : null;
-    if (stat === null || !sharesNetworkNamespace(Number(entry))) return [];
+    const stat = /^\d+$/.test(entry) ? readProcessStat(entry) : null;
+    if (stat?.name !== 'keepalived' || 'ZX'.includes(stat.state) || !sharesNetworkNamespace(Number(entry))) return [];
     const args = readFileOrNull(`/proc/${entry}/cmdline`)?.split('\0').filter(Boolean) ?? [];
-    return { pid: Number(entry), parentPid: Number(stat[1]), args };
+    return { pid: Number(entry), parentPid: stat.parent, args };
   });
 }
 

@@ -4,6 +4,7 @@
  */
 
 import { closeSync, constants, fstatSync, openSync, readdirSync, readFileSync } from 'node:fs';
+import { readProcessStat } from '../../process-stat.js';
 import { lockSerialLine, configureSerialLine } from '../native/line.js';
 
 /** The error for a serial device that cannot be used. */
@@ -63,20 +64,11 @@ export function findSerialDeviceUser(rdev: number): string | null {
   if (consoles.some((line) => line.trim().endsWith(` ${major}:${minor}`))) return 'it is a kernel console';
   const terminal = (minor & 0xff) | (major << 8) | ((minor & ~0xff) << 12);
   for (const pid of readdirSync('/proc')) {
-    if (!/^\d+$/.test(pid)) continue;
-    const stat = read(`/proc/${pid}/stat`);
-    if (stat === null) continue;
-    const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-    if (Number(fields[TTY_FIELD]) === terminal) {
-      const name = stat.slice(stat.indexOf('(') + 1, stat.lastIndexOf(')'));
-      return `it is the terminal of ${name} (process ${pid})`;
-    }
+    const stat = /^\d+$/.test(pid) ? readProcessStat(pid) : null;
+    if (stat?.terminal === terminal) return `it is the terminal of ${stat.name} (process ${pid})`;
   }
   return null;
 }
-
-/** The index of `tty_nr`, the seventh field of /proc/PID/stat (proc(5)), once the PID and process name are removed. */
-const TTY_FIELD = 4;
 
 function read(path: string): string | null {
   try {
