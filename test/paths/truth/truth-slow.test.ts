@@ -55,6 +55,12 @@ test('a restart behind a trunk that passes one direction does not bring an inter
   expect(new Set(messagesAbout(said, 'nic-down'))).toEqual(new Set(['raised']));
 });
 
+test('an interface that cannot send is not up again when the hosts that proved its fault are cut off', async () => {
+  const steps = [inject(faults.silent('h04', 'out')), inject(faults.deadTrunk('a-b'), 20)];
+  const said = await play({ site: { switches: 'aabc', trunks: ['a-b', 'b-c'] }, steps });
+  expect(messagesAbout(said, 'nic-down')).toEqual(['raised']);
+});
+
 test('loss on a slow link has a message of its own, which ends with the loss', async () => {
   const loss = faults.lossy('h02', 10);
   const said = await playTruthfully(ONE_SWITCH, inject(faults.slow('h02'), 35), inject(loss), repair(loss));
