@@ -34,7 +34,7 @@ import { adoptMonitoringSettings } from './program/monitoring.js';
 import { findProgramOfRun, programsOfPackage } from './program/stack.js';
 import { ensureProgramState } from './program/state.js';
 import { markProgramsToProbeAtStartup } from './program/stop-verification.js';
-import { forgetTrials } from './program/trial-monitor.js';
+import { resetTrials } from './program/trial-monitor.js';
 import { forgetRelays } from './relay/relay.js';
 import type { TakeoverState } from './state.js';
 import { withConfiguredAddresses } from './switch/learning.js';
@@ -167,12 +167,12 @@ function migrateJobs(context: ApplyContext, before: Cluster): void {
   const names = env.cluster.packages.map(({ name }) => name);
   retainEntries(env.jobs, (name) => names.includes(name));
   initializePackageJobs(env, now);
-  forgetTrials(state.programs);
   for (const { name } of packagesWithPrograms(env.cluster)) ensureProgramState(state.programs, name);
   const changed = env.cluster.packages.filter(
     (pkg) => !isDeepEqual(programsInStartOrder(pkg), programsOfPackage(before, pkg.name)),
   );
   const isChanged = (name: string): boolean => !names.includes(name) || changed.some((pkg) => pkg.name === name);
+  resetTrials(state.programs, isChanged);
   for (const [name, course] of Object.entries(state.programs)) if (isChanged(name)) course.unseen = [];
   markProgramsToProbeAtStartup(context, isChanged);
   for (const run of changed.flatMap(({ name }) => state.programs[name]?.runs ?? [])) {

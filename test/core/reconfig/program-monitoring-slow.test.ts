@@ -91,3 +91,15 @@ test.each<Trial>([
     expect(packages[0]).toMatchObject({ state: 'running', ...(isKept && { node: 'alpha' }) });
   },
 );
+
+test('an unchanged program that is already broken does not roll back the change of another package', async () => {
+  const web = { nodes: THREE_NODES, exclusive: false, resources: [addressResource(100), exec({ every: '20s' })] };
+  const withMail = (...hosts: number[]): object => ({
+    packages: { web, mail: { nodes: THREE_NODES, resources: hosts.map((it) => addressResource(it)) } },
+  });
+  const fixture = await createChangeFixture({ more: withMail(110, 111) }, { cluster: withMail(110) });
+  await fixture.inflict(FAILS);
+  fixture.ask('alpha', 'apply more');
+  await fixture.pass(60_000);
+  expect((await fixture.status('beta')).file).toMatchObject({ number: 2, state: 'settled' });
+});

@@ -153,6 +153,8 @@ export interface PackageProgramState {
   unseen: string[];
   /** The latest probe of each program, by ID, since its last command. */
   looks: Record<string, ProgramProbeRecord>;
+  /** Set if the last change of the configuration left these programs as they were, so that they cannot fail its probation. */
+  isUnchanged?: true;
   /** Set if a program has never passed its monitor under the configuration that is on probation. */
   hasFailedTrial?: true;
   /** The time until which the next monitor command waits for the one in progress to finish. */

@@ -20,12 +20,13 @@ const TIMEOUTS_UNTIL_FAILED = 2;
 const isOnProbation = ({ file }: NodeEnvironment): boolean => file.fallback !== undefined;
 
 export function scheduleTrialMonitor(
-  { env, now }: TakeoverContext,
+  { env, state, now }: TakeoverContext,
   run: TrackedProgramRun,
   program: PackageProgram,
 ): void {
   const { commands, everyMs, startTimeoutMs, timeoutMs } = program;
-  if (!isOnProbation(env) || commands.monitor === undefined || run.monitoring === 'passed') {
+  const isWatched = isOnProbation(env) && !state.programs[run.package]!.isUnchanged;
+  if (!isWatched || commands.monitor === undefined || run.monitoring === 'passed') {
     delete run.trial;
   } else {
     run.trial ??= { dueAt: now + RETRY_MS, until: now + Math.min(everyMs, startTimeoutMs ?? timeoutMs), timeouts: 0 };
@@ -81,7 +82,7 @@ export function firstMonitorsOf(
   if (packages.some((name) => states[name]?.hasFailedTrial)) return 'failed';
   const isPending = (name: string): boolean => {
     const [job, runs = []] = [env.jobs[name], states[name]?.runs];
-    if (job?.state !== 'starting' && job?.state !== 'running') return false;
+    if (states[name]?.isUnchanged || (job?.state !== 'starting' && job?.state !== 'running')) return false;
     const awaitsStart = ({ id, commands }: PackageProgram): boolean =>
       commands.monitor !== undefined && !runs.some((run) => run.program === id && run.monitoring === 'passed');
     return (
@@ -92,9 +93,11 @@ export function firstMonitorsOf(
   return packages.some(isPending) ? 'pending' : undefined;
 }
 
-/** Each configuration has a probation period of its own. */
-export function forgetTrials(states: ProgramStatesByPackage): void {
-  for (const programState of Object.values(states)) {
+/** Each configuration has a probation period of its own, which watches only the packages whose programs it changes. */
+export function resetTrials(states: ProgramStatesByPackage, isChanged: (name: string) => boolean): void {
+  for (const [name, programState] of Object.entries(states)) {
+    if (isChanged(name)) delete programState.isUnchanged;
+    else programState.isUnchanged = true;
     delete programState.hasFailedTrial;
     for (const run of programState.runs) delete run.trial;
   }
