@@ -49,6 +49,11 @@ test('a file that breaks no rule can be applied', () => {
   expect(configErrorsWith(withFailback('copy: [{ path: /srv/www, does: compare }], '))).toEqual([]);
 });
 
+test('a package that copies files may have the automatic failback that its weighted checks need', () => {
+  const weighted = 'nodePriorities: { alpha: 110, beta: 100 }, checks: [{ tcp: 80, weight: -20 }]';
+  expect(configErrorsWith(withFailback(`copy: [{ path: /srv/www }], ${weighted}, `))).toEqual([]);
+});
+
 test('misread text is reported in place of the errors that it causes', () => {
   expect(configErrorsWith([['primary: eth0', 'primary\u200b: eth0']])).toEqual([
     expect.stringContaining('zero-width space'),

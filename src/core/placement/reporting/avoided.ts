@@ -3,8 +3,8 @@
 import { endOf, type Avoidance } from '../../../base/avoidance.js';
 import type { Package } from '../../../base/cluster.js';
 import { bansOf } from '../candidates/bans.js';
-import { hasLeaderCheck } from '../candidates/check-results.js';
 import { failoverWait, optionalMoveWait } from '../policies/damping.js';
+import { hasReplicatedData } from '../policies/failback.js';
 import { hasStoppedMoving } from '../policies/unreachable.js';
 import type { ClusterSnapshot } from '../state.js';
 import { movedTooOften } from '../verdict.js';
@@ -48,7 +48,7 @@ export function avoidedForPackage(snapshot: ClusterSnapshot, pkg: Package): Avoi
     });
   }
   if (hasStoppedMoving(snapshot, pkg)) avoided.push({ cause: 'move-did-not-help', package: name, ends: 'reset' });
-  if (pkg.failback !== 'automatic' || hasLeaderCheck(pkg)) return avoided;
+  if (pkg.failback !== 'automatic' || hasReplicatedData(pkg)) return avoided;
   for (const node of pkg.nodes) {
     const times = memory.failed[`${name}@${node}`]?.times;
     if (times !== undefined) avoided.push({ cause: 'no-failback', package: name, node, ends: 'reset', times });

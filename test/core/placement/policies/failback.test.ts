@@ -31,6 +31,12 @@ describe('failback', () => {
       change: [],
     },
     {
+      what: 'a package that copies files stays, because the returned node has old ones',
+      packages: [makePackage('web', { failback: 'automatic', copy: [{ does: 'copy', path: '/srv/www' } as never] })],
+      placements: ['web@beta'],
+      change: [],
+    },
+    {
       what: 'a weighted check still moves a package that has a leader check',
       packages: [
         makePackage('web', {
