@@ -8,6 +8,7 @@ import { describeFilesLeftBehind } from '../render/wording/moved-files.js';
 import { CommandFailure } from './command.js';
 import { runInterruptible } from './interruption.js';
 import { ProgressLine } from './progress-line.js';
+import { printLines } from './terminal.js';
 
 export interface CopyBeforeMoveFlags {
   config: string;
@@ -47,18 +48,20 @@ export async function runCopies(
   for (const files of copies) {
     // Most commands copy nothing, and need not load the configuration's parser.
     const { activeCopyTasks } = await import('./copy-command.js');
-    const order = { packages: [files.package], to: files.to, dryRun: false };
+    // The operator may be moving away from damaged files, and the standby may have the only good ones.
+    const order = { packages: [files.package], to: files.to, dryRun: false, keepsReplaced: true };
     line.show(`Copying the files of ${files.package} to ${files.to}`);
-    const failure = await runInterruptible(async (signal) => {
-      const why = await copyPackagesToNode(
+    const { failure, updates } = await runInterruptible(async (signal) => {
+      const report = await copyPackagesToNode(
         () => activeCopyTasks(control, flags),
         order,
         resolve(flags['run-dir']),
         signal,
       );
       if (signal.aborted) throw new CommandFailure('the command was canceled, and no package was moved');
-      return why;
+      return report;
     }).finally(() => line.end());
+    printLines('stderr', updates);
     if (failure !== null) warnings.push(describeFilesLeftBehind(files, failure));
   }
   return warnings;

@@ -37,30 +37,41 @@ export function createPreDrillCopier(
     if (from !== node || process.getuid?.() !== 0) {
       return `the package's files must be copied to the standby node first, so run the drill as root on ${from}`;
     }
-    const failure = await copyPackagesToNode(tasks, { packages, to, dryRun }, runDir, signal);
+    const order = { packages, to, dryRun, keepsReplaced: false };
+    const { failure } = await copyPackagesToNode(tasks, order, runDir, signal);
     return failure && `the package's files could not be copied to the standby node: ${failure}`;
   };
 }
 
-/** Runs the jobs of these packages that copy, for one target node. Returns the first failure, or null if there is none. */
+export interface CopyReport {
+  /** The first failure, or null if there is none. */
+  failure: string | null;
+  /** A sentence for each job that has updated the node. */
+  updates: string[];
+}
+
+/** Runs the jobs of these packages that copy, for one target node. */
 export async function copyPackagesToNode(
   tasks: () => CopyTask[] | Promise<CopyTask[]>,
-  { packages, to, dryRun }: Omit<PreDrillCopyRequest, 'from'>,
+  { packages, to, dryRun, keepsReplaced }: Omit<PreDrillCopyRequest, 'from'> & { keepsReplaced: boolean },
   runDir: string,
   signal: AbortSignal,
-): Promise<string | null> {
+): Promise<CopyReport> {
   const failures: string[] = [];
+  const updates: string[] = [];
   try {
     for (const fullTask of await tasks()) {
       if (!packages.includes(fullTask.package) || fullTask.job.does !== 'copy') continue;
       const task = { ...fullTask, targets: fullTask.targets.filter((it) => it.node === to) };
       // The other jobs still run after a failure, because the operator may move the package anyway.
-      const outcomes = await runCopyWorker({ task, does: dryRun ? 'dry-run' : 'copy', runDir }, signal);
-      const bad = outcomes.find(({ result }) => result !== 'done' && result !== 'same');
-      if (bad !== undefined) failures.push(copyOutcomeSentence(task, bad));
+      const does = dryRun ? 'dry-run' : 'copy';
+      for (const outcome of await runCopyWorker({ task, does, keepsReplaced, runDir }, signal)) {
+        if (outcome.result === 'done') updates.push(copyOutcomeSentence(task, outcome));
+        else if (outcome.result !== 'same') failures.push(copyOutcomeSentence(task, outcome));
+      }
     }
   } catch (error) {
     failures.push(errorMessage(error));
   }
-  return failures[0] ?? null;
+  return { failure: failures[0] ?? null, updates };
 }

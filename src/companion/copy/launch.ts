@@ -29,7 +29,7 @@ const UNIT_PROPERTIES = [
 ];
 
 /** The request that is sent to the worker as one line of JSON. The worker cancels the run if the connection closes. */
-export interface CopyWorkerRequest extends Pick<CopyRunOptions, 'task' | 'does' | 'visitMs'> {
+export interface CopyWorkerRequest extends Pick<CopyRunOptions, 'task' | 'does' | 'visitMs' | 'keepsReplaced'> {
   runDir: string;
 }
 

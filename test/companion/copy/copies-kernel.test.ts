@@ -252,9 +252,20 @@ describe.skipIf(reason)(`copies to the standby ${reason ?? ''}`, () => {
     const [from, to] = await upload('upload');
     expect((await baton(from, 'package move web --dry-run')).stdout).toContain(`would first copy ${site()} to ${to}`);
     expect(read(to, 'upload')).toBeNull();
-    expect(await baton(from, 'package move web')).toMatchObject({ code: 0, stderr: '' });
+    const { code, stderr } = await baton(from, 'package move web');
+    expect([code, stderr]).toEqual([0, expect.stringMatching(/was updated \(files: 1 new\)\n$/)]);
     await runsOn(to);
     expect(read(to, 'upload')).toBe('new');
+  });
+
+  test("a move away from a damaged file keeps the standby's good one", async () => {
+    const [from, to] = await upload('damaged');
+    expect(await baton(from, 'copy run web')).toMatchObject({ code: 0 });
+    write(from, 'damaged', 'broken deployment');
+    const { stderr } = await baton(from, 'package move web');
+    await runsOn(to);
+    const [, backups] = /the replaced files are saved on that node in .*(\.baton-kept\S+)/.exec(stderr)!;
+    expect(read(to, `${backups}/damaged`)).toBe('new');
   });
 
   test("the console's dry run of a move says what would stay behind", { tags: 'release' }, async () => {
