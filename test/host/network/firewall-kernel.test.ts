@@ -13,6 +13,7 @@ const inChain = (...rules: string[]): string => `chain input { ${rules.join('\n'
 const onDevice = (nic: string, rest: string): string =>
   `chain on_${nic} { type filter hook ingress device ${nic} priority 0; ${rest}; }`;
 const BLOCK = 'tcp dport 5432 drop';
+const ZONES = 'chain public { tcp dport 22 accept; }\nchain work { tcp dport 5432 accept; }';
 
 /** Each row is the content of one table. The primary is eth0, and the standby eth1. */
 const NFTABLES: [Verdict, string][] = [
@@ -38,6 +39,9 @@ const NFTABLES: [Verdict, string][] = [
   ['opens', onDevice('eth0', 'policy drop')],
   ['differs', inChain('iifname eth0 tcp dport 80 accept')],
   ['differs', inChain('iifname eth1 accept')],
+  ['differs', `${ZONES}\n${inChain('iifname eth0 jump public', 'iifname eth0 reject', 'jump public', 'reject')}`],
+  ['opens', `${ZONES}\n${inChain('iifname eth0 jump public', 'iifname eth0 reject', 'jump work', 'reject')}`],
+  ['differs', inChain('type filter hook forward priority 0; policy drop', 'iifname eth0 log drop')],
   ['differs', inChain('iifname eth0 log prefix "drop " comment "reject"')],
   ['differs', `chain drop_none { accept; }\n${inChain('iifname eth0 jump drop_none')}`],
   ['differs', `chain zone { ${BLOCK}; }\n${inChain('iifname eth0 goto zone', 'iifname eth2 accept', 'goto zone')}`],
