@@ -5,7 +5,7 @@ import type { NodeNet } from '../base/cluster.js';
 import { isDeepEqual } from '../base/equality.js';
 import type { Ms } from '../base/time.js';
 import type { CarrierDependence } from '../core/input.js';
-import { readFileOrNull } from '../host/host-files.js';
+import { keepBackupRoutesUsable, listDefaultRouteInterfaces } from '../host/network/carrier/backup-route.js';
 import { updateCarrierDropIns } from '../host/network/carrier/drop-ins.js';
 import type { ManagedInterface, NetworkdInterface } from '../host/network/carrier/managed-interface.js';
 import { isDropInPending, listNetworkdInterfaces } from '../host/network/carrier/networkd.js';
@@ -14,10 +14,6 @@ import { listNetworkManagerInterfaces } from '../host/network/carrier/nmcli.js';
 const CHECK_EVERY_MS: Ms = 10_000;
 /** A manager that starts at the same time as batond has reported its interfaces after this many checks. */
 const CHECKS_AFTER_START = 3;
-
-function hasIpv4DefaultRoute(): boolean {
-  return /^\S+\t00000000\t/m.test(readFileOrNull('/proc/net/route') ?? '');
-}
 
 /** `mayBeUnconfigured` is false once the host has had a default route, because baton then moves it to the standby. */
 function dependenceOf(it: NetworkdInterface, mayBeUnconfigured: boolean): CarrierDependence[] {
@@ -49,6 +45,7 @@ export function watchNetworkManagers(
       for (const { path, change } of await updateCarrierDropIns(primaries, managed)) {
         log().info(`batond ${change} ${path}, which keeps a primary interface configured without a carrier`);
       }
+      keepBackupRoutesUsable(nets);
     } catch (error) {
       log().warn(`batond cannot update its drop-in for a network manager: ${(error as Error).message}`);
     }
@@ -58,7 +55,7 @@ export function watchNetworkManagers(
   const check = async (updatesLeft: number): Promise<void> => {
     const isSettled = updatesLeft === 0 || (await updateDropIns());
     if (isEnded) return;
-    mayBeUnconfigured &&= !hasIpv4DefaultRoute();
+    mayBeUnconfigured &&= listDefaultRouteInterfaces().length === 0;
     const ofPrimaries = listNetworkdInterfaces().filter(({ nic }) => primaries.includes(nic));
     const dependences = ofPrimaries.flatMap((it) => dependenceOf(it, mayBeUnconfigured));
     if (!isDeepEqual(dependences, reported)) report((reported = dependences));

@@ -1,6 +1,7 @@
 import { existsSync, mkdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { keepBackupRoutesUsable } from '../../../src/host/network/carrier/backup-route.js';
 import { updateCarrierDropIns } from '../../../src/host/network/carrier/drop-ins.js';
 import type { ManagedInterface } from '../../../src/host/network/carrier/managed-interface.js';
 import { isDropInPending, listNetworkdInterfaces } from '../../../src/host/network/carrier/networkd.js';
@@ -94,4 +95,17 @@ test("NetworkManager's drop-in names only the static primaries, and survives a m
   );
   expect(await updateCarrierDropIns(['eth0', 'eth2'], [], root)).toEqual([]);
   expect(await updateCarrierDropIns([], [], root)).toEqual([{ path: OF_NETWORK_MANAGER, change: 'deleted' }]);
+});
+
+test.each([
+  { exits: ['eth0', 'wlan0'], primaries: ['eth0'], ignored: '1' },
+  { exits: ['eth0', 'eth1'], primaries: ['eth0'], ignored: '0\n' },
+  { exits: ['eth0', 'wlan0'], primaries: [], ignored: '0\n' },
+])('the routes of a primary without a carrier yield only to a backup route, under a drop-in (%#)', async (row) => {
+  const sysctl = 'proc/sys/net/ipv4/conf/eth0/ignore_routes_with_linkdown';
+  const routes = row.exits.map((nic) => `${nic}\t00000000\tFE004D0A\n`).join('');
+  const root = hostWith({ [sysctl]: '0\n', 'proc/net/route': routes });
+  await update(root, row.primaries);
+  keepBackupRoutesUsable([{ primary: 'eth0', standby: ['eth1'] }], root);
+  expect(readFileSync(join(root, sysctl), 'utf8')).toBe(row.ignored);
 });
