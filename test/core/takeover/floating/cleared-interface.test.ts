@@ -130,3 +130,30 @@ it('a virtual IP is a single address while the lease of its subnet is gone, so t
   expect(addressesOf(bench)).toEqual(['10.77.0.1/24', `${FLOATING_V4}/24`]);
   expect(bench.kernel.routes.map(({ destination }) => destination)).toContain('10.77.0.0/24');
 });
+
+it('a package starts with a single address while the lease is gone', () => {
+  const bench = serving(`${FLOATING_V4}/24`);
+  bench.grant({});
+  bench.pass(1000);
+  clearInterface(bench);
+  bench.grant({ web: 6 });
+  bench.pass(1000);
+  expect([addressesOf(bench), bench.env.jobs['web']!.state]).toEqual([[`${FLOATING_V4}/32`], 'running']);
+});
+
+it('the static routes stay when a virtual IP leaves as the last address of a leased interface', () => {
+  const bench = serving(FLOATING_V4);
+  clearInterface(bench);
+  bench.pass(1000);
+  const route = { family: 4, table: 254, protocol: 4, type: 1, tos: 0, nic: 'eth0', flags: 0, metric: 100 } as const;
+  const routes = [
+    { ...route, destination: '10.77.0.253/32', scope: 253 },
+    { ...route, destination: '10.90.0.0/16', scope: 0, gateway: '10.77.0.253' },
+  ];
+  for (const it of routes) bench.kernel.apply({ do: 'append-route', route: it });
+  bench.observe();
+  bench.grant({});
+  bench.pass(1000);
+  expect(addressesOf(bench)).toEqual([]);
+  expect(bench.kernel.routes.filter(({ family }) => family === 4)).toMatchObject(routes);
+});
