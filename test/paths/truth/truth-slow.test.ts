@@ -61,6 +61,12 @@ test('an interface that cannot send is not up again when the hosts that proved i
   expect(messagesAbout(said, 'nic-down')).toEqual(['raised']);
 });
 
+test('a one-way trunk that dies does not bring back the interfaces behind it, and is no fault of the router', async () => {
+  const steps = [inject(faults.oneWayTrunk('b-a')), inject(faults.deadTrunk('a-b'), 25)];
+  const said = await playTruthfully({ switches: 'abb', trunks: ['a-b'] }, ...steps);
+  expect(new Set(messagesAbout(said, 'nic-down'))).toEqual(new Set(['raised']));
+});
+
 test('loss on a slow link has a message of its own, which ends with the loss', async () => {
   const loss = faults.lossy('h02', 10);
   const said = await playTruthfully(ONE_SWITCH, inject(faults.slow('h02'), 35), inject(loss), repair(loss));

@@ -40,8 +40,16 @@ export function locateFaults(
       return !isSamePlace(place, suspect.place) && own.every((path) => explained.has(path));
     });
     const others = rivals.length > 0 || !evidence.isUndated ? rivals : jointRivals(suspect.place, own, suspects);
-    return { ...suspect, alternatives: suspect.place.kind === 'path' ? [] : others.map(({ place }) => place) };
+    const places = others.length > 0 ? others.map(({ place }) => place) : unheardSender(evidence, suspect);
+    return { ...suspect, alternatives: suspect.place.kind === 'path' ? [] : places };
   });
+}
+
+/** A NIC whose frames are not known to arrive anywhere cannot tell its own fault from that of its ping target. */
+function unheardSender({ working }: Evidence, { place, explains }: Suspect): FaultPlace[] {
+  const [nic, ...others] = new Set(explains.map(({ from }) => from));
+  if (place.kind !== 'target' || others.length > 0 || working.some(({ from }) => from === nic)) return [];
+  return [{ kind: 'interface', nic: nic!, direction: 'sends' }];
 }
 
 /** Returns the places that explain the paths only together, such as two links that look like the trunk between them and the rest. */

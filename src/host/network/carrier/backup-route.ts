@@ -1,6 +1,6 @@
 /**
  * Keeps a backup default route working. Under baton's drop-in, the routes of a primary stay while it has no carrier, and the
- * kernel would prefer them to those of a working interface if the standby has failed too.
+ * kernel would still use them, instead of those of a working interface, if the standby fails too.
  */
 
 import { writeFileSync } from 'node:fs';
