@@ -284,7 +284,7 @@ export function outageNetwork(address: string, quorum: unknown, extras: { resour
 }
 
 /** Returns the configuration of `manyPackagesNetwork`, with `count` packages. Each has an address, a check and a program. */
-export function manyPackagesConfig(count: number): object {
+export function manyPackagesConfig(count: number, timing?: string): object {
   const nodes = ['alpha', 'beta', 'gamma'];
   const packages = floatingAddresses(count).map((address, i): [string, object] => [
     `p${i}`,
@@ -296,6 +296,7 @@ export function manyPackagesConfig(count: number): object {
     },
   ]);
   return {
+    ...(timing && { timing }),
     nets: { public: { heartbeat: 'public', targets: [GATEWAY] } },
     nodes: Object.fromEntries(
       nodes.map((name, n) => [name, { public: { primary: 'eth0', address: `10.77.0.${n + 1}/16` } }]),
@@ -304,8 +305,8 @@ export function manyPackagesConfig(count: number): object {
   };
 }
 
-/** Builds three nodes with default timing. The packages prefer alpha, and fail over to beta. */
-export function manyPackagesNetwork(count: number, probes: string[] = []): Scenario {
+/** Builds three nodes. The packages prefer alpha, and fail over to beta. */
+export function manyPackagesNetwork(count: number, probes: string[] = [], timing?: string): Scenario {
   return scenario(
     'packages',
     {
@@ -313,6 +314,6 @@ export function manyPackagesNetwork(count: number, probes: string[] = []): Scena
       nodes: { alpha: { eth0: 'left' }, beta: { eth0: 'left' }, gamma: { eth0: 'left' } },
       clients: { client: { switch: 'left', addresses: [`${GATEWAY}/16`], probes } },
     },
-    manyPackagesConfig(count),
+    manyPackagesConfig(count, timing),
   );
 }

@@ -1,4 +1,4 @@
-/** Measures how the cost of `apply`, of idling and of a failover grows with the number of packages, on default timing. */
+/** Measures how the cost of `apply`, of idling and of a failover grows with the number of packages. */
 
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -60,8 +60,12 @@ async function cpuDuring(pid: number, work: () => Promise<unknown>): Promise<num
   return cpuSeconds(pid) - before;
 }
 
-async function measure(packages: number, log: (line: string) => void): Promise<PackageFigures> {
-  const lab = await startBenchLab(manyPackagesNetwork(1, floatingAddresses(1)), true);
+async function measure(
+  packages: number,
+  timing: string | undefined,
+  log: (line: string) => void,
+): Promise<PackageFigures> {
+  const lab = await startBenchLab(manyPackagesNetwork(1, floatingAddresses(1), timing), true);
   try {
     await lab.startDaemon('gamma');
     await waitUntilPackagesRun(lab, 'alpha', 1);
@@ -70,7 +74,7 @@ async function measure(packages: number, log: (line: string) => void): Promise<P
     const applyAt = lab.now();
     log(`${packages} packages: apply`);
     const apply = await cpuDuring(alpha, async () => {
-      await applyConfig(lab, 'alpha', manyPackagesConfig(packages));
+      await applyConfig(lab, 'alpha', manyPackagesConfig(packages, timing));
       await waitUntilPackagesRun(lab, 'alpha', packages);
     });
     log(`${packages} packages: idle`);
@@ -111,12 +115,16 @@ function missedBy(one: PackageFigures, first: PackageFigures): string[] {
 }
 
 export const packagesBench: Bench = {
-  usage: '[--packages 50,500] [--json]',
+  usage: '[--packages 50,500] [--timing fast] [--json]',
   async run(words, log) {
-    const given = parseBenchOptions(words, { packages: { type: 'string' }, json: { type: 'boolean' } });
+    const given = parseBenchOptions(words, {
+      packages: { type: 'string' },
+      timing: { type: 'string' },
+      json: { type: 'boolean' },
+    });
     const all: PackageFigures[] = [];
     for (const text of (given.packages ?? '50,500').split(',')) {
-      all.push(await measure(parseCountOption('packages', text, 50), log));
+      all.push(await measure(parseCountOption('packages', text, 50), given.timing, log));
     }
     const head = [
       'packages',

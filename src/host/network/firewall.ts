@@ -63,11 +63,11 @@ function parseChain(table: string, chain: string, body: string, sets: ReadonlyMa
   const rules = lines
     .filter((line) => line !== '' && line !== header)
     .map((listed) => ({ table, chain, listed, text: comparableText(listed, sets) }));
-  if (header.includes('policy drop')) rules.push({ table, chain, listed: 'policy drop', text: 'drop' });
   const [, deviceHook, devices] = /hook (ingress|egress) devices? (?:= )?(.*?) priority/.exec(header) ?? [];
   if (deviceHook === undefined) return rules;
   const names = devices!.match(/[^\s{},"]+/g)!.map((name) => `"${name}"`);
   const match = `${deviceHook === 'ingress' ? 'iifname' : 'oifname'} { ${names.join(', ')} }`;
+  if (header.includes('policy drop')) rules.push({ table, chain, listed: 'policy drop', text: 'drop' });
   return rules.map((rule) => ({ ...rule, deviceHook, text: `${match} ${rule.text}` }));
 }
 
