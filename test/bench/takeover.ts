@@ -4,6 +4,7 @@
  * long two nodes answer at once.
  */
 
+import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ScenarioTestEnvironment } from '../../drivers/lab.js';
@@ -341,7 +342,10 @@ export async function runFailoverOnce(
   await contender.repair(trigger);
 }
 
-/** The busy programs end before the repair, because they would starve its commands. */
+/**
+ * The commands that inject the fault run with real-time priority, or the kernel of a stopped node would answer until they
+ * had cut its links. The busy programs end before the repair, because they would starve its commands.
+ */
 async function runFailoverUnderLoad(
   contender: BenchCluster,
   figures: TakeoverFigures,
@@ -352,7 +356,11 @@ async function runFailoverUnderLoad(
   const load = { fault: 'cpu-busy', processes } as const;
   await waitUntilAddressesStable(contender.lab, addresses);
   await contender.lab.injectFault(load);
-  await runFailoverOnce(contender, figures, addresses, () => contender.lab.clearFault(load));
+  execFileSync('chrt', ['--fifo', '--pid', '1', String(process.pid)]);
+  await runFailoverOnce(contender, figures, addresses, () => {
+    execFileSync('chrt', ['--other', '--pid', '0', String(process.pid)]);
+    return contender.lab.clearFault(load);
+  });
 }
 
 /**
