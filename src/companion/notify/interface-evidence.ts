@@ -8,16 +8,16 @@ import { isNodeOnline } from '../../render/alarm/heard.js';
 import { nicKey } from './conditions.js';
 
 export class InterfaceEvidence {
-  /** The interfaces that were last down because their ping targets did not answer. */
+  /** The interfaces that have been down because their ping targets did not answer, until one does. */
   readonly #unreachable = new Set<string>();
   #status!: NodeStatus;
 
   /** It must be called with each status. */
   observe(status: NodeStatus): void {
     this.#status = status;
-    for (const { name, reason } of status.nics.filter(({ health }) => health === 'down')) {
-      if (reason === 'unreachable') this.#unreachable.add(name);
-      else this.#unreachable.delete(name);
+    for (const nic of status.nics) {
+      if (reachesTarget(nic)) this.#unreachable.delete(nic.name);
+      else if (nic.reason === 'unreachable') this.#unreachable.add(nic.name);
     }
   }
 
@@ -25,10 +25,8 @@ export class InterfaceEvidence {
   provesRepair(key: string, isInherited: boolean): boolean {
     const status = this.#status;
     const nic = status.nics.find(({ name }) => key === nicKey(status.node, name) || key === `nic ${name}`);
-    if (nic === undefined) return true;
-    const targets = Object.values(nic.targets);
-    if (targets.some(({ answers }) => answers)) return true;
-    if (targets.length > 0 && this.#unreachable.has(nic.name)) return false;
+    if (nic === undefined || reachesTarget(nic)) return true;
+    if (this.#unreachable.has(nic.name) && Object.keys(nic.targets).length > 0) return false;
     const peers = status.configuredNics.filter(({ net, node }) => net === nic.net && node !== status.node);
     if (peers.length === 0) return true;
     // A new daemon does not miss what it has never heard.
@@ -36,6 +34,8 @@ export class InterfaceEvidence {
     return exchangesFrames(nic);
   }
 }
+
+const reachesTarget = ({ targets }: NicStatus): boolean => Object.values(targets).some(({ answers }) => answers);
 
 function exchangesFrames({ reason, hears, heardBy }: NicStatus): boolean {
   const isUnheard = Object.keys(hears).length > 0 && Object.keys(heardBy).length === 0;

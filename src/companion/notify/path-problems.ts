@@ -4,6 +4,7 @@
  */
 
 import type { Ms } from '../../base/time.js';
+import type { NodeStatus } from '../../core/status.js';
 import { isSamePart } from '../../render/fault-parts.js';
 import { placeText } from '../../render/text/fault-text.js';
 import type { Condition } from './conditions.js';
@@ -87,6 +88,12 @@ function unusedKey({ family, place }: WatchedPaths, isUsed: (key: string) => boo
   let key = family;
   for (let count = 1; isUsed(key); count++) key = `${family} ${place ? `${placeText(place)} ` : ''}${count}`;
   return key;
+}
+
+/** Returns whether the network still has a lossy or slow part. Another node may be reporting it, as for its own interface. */
+export function hasFurtherFault({ nets }: NodeStatus, { net, state }: WatchedPaths): boolean {
+  const faults = nets.find(({ name }) => name === net)?.quality?.faults ?? [];
+  return state !== 'dead' && faults.some((it) => (it.state ?? 'lossy') === state && !it.isMarginal);
 }
 
 /** The subject of a recovery while the network has other problems of the same kind. */

@@ -63,8 +63,32 @@ test('an interface that cannot send is not up again when the hosts that proved i
 
 test('a one-way trunk that dies does not bring back the interfaces behind it, and is no fault of the router', async () => {
   const steps = [inject(faults.oneWayTrunk('b-a')), inject(faults.deadTrunk('a-b'), 25)];
-  const said = await playTruthfully({ switches: 'abb', trunks: ['a-b'] }, ...steps);
+  const said = await play({ site: { switches: 'abb', trunks: ['a-b'] }, steps });
+  expect(findUntruths(said).filter(({ kind }) => kind === 'wrong blame')).toEqual([]);
   expect(new Set(messagesAbout(said, 'nic-down'))).toEqual(new Set(['raised']));
+});
+
+test('a restart beside a host that receives nothing shows no further dead path', async () => {
+  const said = await playTruthfully(
+    { switches: 'aaaa', trunks: [] },
+    inject(faults.silent('h01', 'in'), 30),
+    inject(faults.restart('h04'), 45),
+  );
+  expect(said.statuses.at(-3)!.problems.map(({ text }) => text).join()).toContain('h01');
+});
+
+test('the end of one loss does not say that no path loses frames while an interface still does', async () => {
+  const second = faults.lossy('h01', 20, 'in');
+  const steps = [
+    inject(faults.lossy('h03', 10)),
+    inject(faults.restart('h01'), 45),
+    inject(second),
+    repair(second, 30),
+  ];
+  const { messages } = await play({ site: { ...ONE_SWITCH, namesSwitches: true }, steps }, 9025);
+  expect(messages.filter(({ to, state }) => to === 'program' && state === 'over')).toMatchObject([
+    { text: expect.stringMatching(/^One of several faults/) },
+  ]);
 });
 
 test('loss on a slow link has a message of its own, which ends with the loss', async () => {

@@ -6,6 +6,7 @@ import {
   isToTarget,
   listSuspects,
   suspectNodes,
+  trunkPlace,
   type Evidence,
   type Layout,
   type Path,
@@ -40,16 +41,30 @@ export function locateFaults(
       return !isSamePlace(place, suspect.place) && own.every((path) => explained.has(path));
     });
     const others = rivals.length > 0 || !evidence.isUndated ? rivals : jointRivals(suspect.place, own, suspects);
-    const places = others.length > 0 ? others.map(({ place }) => place) : unheardSender(evidence, suspect);
+    const places = others.length > 0 ? others.map(({ place }) => place) : rivalsOfTarget(evidence, layout, suspect);
     return { ...suspect, alternatives: suspect.place.kind === 'path' ? [] : places };
   });
 }
 
-/** A NIC whose frames are not known to arrive anywhere cannot tell its own fault from that of its ping target. */
-function unheardSender({ working }: Evidence, { place, explains }: Suspect): FaultPlace[] {
-  const [nic, ...others] = new Set(explains.map(({ from }) => from));
-  if (place.kind !== 'target' || others.length > 0 || working.some(({ from }) => from === nic)) return [];
-  return [{ kind: 'interface', nic: nic!, direction: 'sends' }];
+/**
+ * A NIC whose frames are not known to arrive anywhere cannot tell its own fault from that of its ping target. The target
+ * may also be behind a trunk that has since cut off other nodes.
+ */
+function rivalsOfTarget(
+  { working, silentSince = {} }: Evidence,
+  layout: Layout,
+  { place, explains }: Suspect,
+): FaultPlace[] {
+  if (place.kind !== 'target') return [];
+  const senders = [...new Set(explains.map(({ from }) => from))];
+  const isUnheard = senders.length === 1 && !working.some(({ from }) => from === senders[0]);
+  const answeredAt = Math.max(...explains.map(({ heardAt = Infinity }) => heardAt));
+  const far = layout.nics.filter((nic) => (silentSince[nodeOf(nic)] ?? -Infinity) >= answeredAt - layout.togetherMs);
+  const near = layout.nics.filter((nic) => !(nodeOf(nic) in silentSince));
+  return [
+    ...(isUnheard ? [{ kind: 'interface', nic: senders[0]!, direction: 'sends' } as const] : []),
+    ...(far.length > 0 ? [trunkPlace(layout, near, far)] : []),
+  ];
 }
 
 /** Returns the places that explain the paths only together, such as two links that look like the trunk between them and the rest. */
