@@ -74,7 +74,12 @@ test('a restart beside a host that receives nothing shows no further dead path',
     inject(faults.silent('h01', 'in'), 30),
     inject(faults.restart('h04'), 45),
   );
-  expect(said.statuses.at(-3)!.problems.map(({ text }) => text).join()).toContain('h01');
+  expect(
+    said.statuses
+      .at(-3)!
+      .problems.map(({ text }) => text)
+      .join(),
+  ).toContain('h01');
 });
 
 test('the end of one loss does not say that no path loses frames while an interface still does', async () => {
@@ -86,9 +91,8 @@ test('the end of one loss does not say that no path loses frames while an interf
     repair(second, 30),
   ];
   const { messages } = await play({ site: { ...ONE_SWITCH, namesSwitches: true }, steps }, 9025);
-  expect(messages.filter(({ to, state }) => to === 'program' && state === 'over')).toMatchObject([
-    { text: expect.stringMatching(/^One of several faults/) },
-  ]);
+  const ends = messages.filter(({ to, state }) => to === 'program' && state === 'over');
+  expect(ends.map(({ text }) => text)).toEqual([expect.stringMatching(/^One of several faults/)]);
 });
 
 test('loss on a slow link has a message of its own, which ends with the loss', async () => {
