@@ -1,6 +1,7 @@
 /** Reads /proc/PID/stat, whose fields proc_pid_stat(5) describes. */
 
 import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 
 export interface ProcessStat {
   name: string;
@@ -18,11 +19,11 @@ export interface ProcessStat {
   startTicks: number;
 }
 
-/** Returns null if the process does not exist, or is hidden from this one. */
-export function readProcessStat(pid: number | string): ProcessStat | null {
+/** Returns null if the process does not exist, or is hidden from this one. `root` is the root directory of the host. */
+export function readProcessStat(pid: number | string, root = '/'): ProcessStat | null {
   let stat: string;
   try {
-    stat = readFileSync(`/proc/${pid}/stat`, 'utf8');
+    stat = readFileSync(join(root, `proc/${pid}/stat`), 'utf8');
   } catch {
     return null;
   }

@@ -1,6 +1,6 @@
 /**
- * Keeps a backup default route working. Under baton's drop-in, the routes of a primary stay while it has no carrier, and the
- * kernel would still use them, instead of those of a working interface, if the standby fails too.
+ * Keeps a backup default route usable. Under baton's drop-in, a primary interface keeps its routes without a carrier. If the
+ * standby interface is also down, the kernel still selects these routes, although another interface has a default route.
  */
 
 import { writeFileSync } from 'node:fs';

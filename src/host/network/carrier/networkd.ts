@@ -3,6 +3,7 @@
 import { statSync } from 'node:fs';
 import { uptime } from 'node:os';
 import { basename, join } from 'node:path';
+import { readProcessStat } from '../../../../drivers/process-stat.js';
 import { listDirectoryOrEmpty, readFileOrNull } from '../../host-files.js';
 import { valuesOf } from '../../systemd-file.js';
 import type { NetworkdInterface } from './managed-interface.js';
@@ -64,11 +65,11 @@ export function listNetworkdInterfaces(root = '/'): NetworkdInterface[] {
 
 /** Returns the time at which networkd started. If its process is hidden, this is the time of the boot. */
 function networkdStartedAt(root: string): number {
-  // The kernel truncates the name to 15 characters. The start time is the twentieth field after it.
-  const pattern = /^\d+ \(systemd-network\) (?:\S+ ){19}(\d+)/;
   const pids = listDirectoryOrEmpty(join(root, 'proc')).filter((name) => /^\d+$/.test(name));
-  const ticks = pids.flatMap((pid) => pattern.exec(readFileOrNull(join(root, 'proc', pid, 'stat')) ?? '')?.[1] ?? []);
-  const secondsAfterBoot = ticks.length === 0 ? 0 : Math.min(...ticks.map(Number)) / TICKS_PER_SECOND;
+  const processes = pids.flatMap((pid) => readProcessStat(pid, root) ?? []);
+  // The kernel truncates the name to 15 characters.
+  const ticks = processes.filter(({ name }) => name === 'systemd-network').map(({ startTicks }) => startTicks);
+  const secondsAfterBoot = ticks.length === 0 ? 0 : Math.min(...ticks) / TICKS_PER_SECOND;
   return Date.now() - 1000 * (uptime() - secondsAfterBoot);
 }
 
