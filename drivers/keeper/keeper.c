@@ -28,6 +28,7 @@
 #define REQUEST_MAX (1 << 20)
 /* How long to wait for a previous keeper to exit, and for the batond that started this keeper to connect. */
 #define PATIENCE_S 10
+#define SESSION_NICE (-20)
 
 typedef struct Child {
   struct Child *next;
@@ -165,6 +166,18 @@ static void set_up_folder(const char *folder) {
   prctl(PR_SET_CHILD_SUBREAPER, 1);
 }
 
+/*
+ * Gives the keeper's session the CPU share that batond's has (drivers/linux/runtime/priority.ts), so that a busy batond
+ * does not delay the start of its own programs. Each program leads a new session, which has the normal share.
+ */
+static void raise_session_priority(void) {
+  if (getsid(0) != getpid()) return;
+  int group = open("/proc/self/autogroup", O_WRONLY | O_CLOEXEC);
+  if (group < 0) return;
+  dprintf(group, "%d", SESSION_NICE);
+  close(group);
+}
+
 int main(int argc, char **argv) {
   if (argc == 3 && strcmp(argv[1], "--launcher") == 0) return run_launcher(argv[2]);
   if (argc == 3 && strcmp(argv[1], "--exists") == 0) return report_existence(argv[2]);
@@ -178,6 +191,7 @@ int main(int argc, char **argv) {
     return 2;
   }
   set_up_folder(argv[1]);
+  raise_session_priority();
   send_greeting();
   while (batond >= 0 || children) {
     /*

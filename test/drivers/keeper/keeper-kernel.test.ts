@@ -1,7 +1,7 @@
 /** Tests the real baton-keeper with real scripts that misbehave. */
 
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, test, vi } from 'vitest';
 import { KeeperClient } from '../../../drivers/keeper/keeper.js';
@@ -92,6 +92,14 @@ describe('a command run by the keeper', () => {
     async (script, outcome) => {
       expect((await waitForRun(run(script))).outcome).toEqual(outcome);
       expect(processes('environ')).toEqual([]);
+    },
+  );
+
+  test.skipIf(!asRoot || !existsSync('/proc/self/autogroup'))(
+    "the process supervisor has batond's CPU share, and its programs have the normal one (needs root)",
+    async () => {
+      const script = 'echo $(cut -d " " -f 3 /proc/$PPID/autogroup /proc/self/autogroup)';
+      expect((await waitForRun(run(script))).lastLine).toBe('-20 0');
     },
   );
 
