@@ -6,6 +6,7 @@
 
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { readProcessStat } from '../process-stat.js';
 import type { ProgramFault } from '../scenario/fault.js';
 import { labCommandDirectory } from './names.js';
 import { namespacePids, signalAll } from './power.js';
@@ -52,7 +53,7 @@ export async function processesWith(namespace: string, file: 'environ' | 'comm',
   const found: { pid: number; startedAt: number }[] = [];
   for (const pid of await namespacePids(namespace)) {
     if ((await read(pid, file)).split(/[\0\n]/).includes(value)) {
-      found.push({ pid, startedAt: Number((await read(pid, 'stat')).split(' ')[21]) });
+      found.push({ pid, startedAt: readProcessStat(pid)?.startTicks ?? Infinity });
     }
   }
   return found.sort((a, b) => a.startedAt - b.startedAt || a.pid - b.pid).map(({ pid }) => pid);
