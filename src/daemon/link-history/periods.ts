@@ -11,7 +11,7 @@ export class Period {
 
   add(points: readonly PathPoint[]): void {
     for (const { from, to, point } of points) {
-      const receivers = this.#paths.getOrInsert(from, new Map());
+      const receivers = this.#paths.getOrInsertComputed(from, () => new Map());
       const unmerged = receivers.get(to) ?? [];
       unmerged.push(point);
       receivers.set(to, unmerged.length === UNMERGED_MAX ? [mergePoints(unmerged, point.at)] : unmerged);

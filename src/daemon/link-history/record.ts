@@ -53,16 +53,23 @@ export function encodeRecord({ at, points }: HistoryRecord): string {
   return `${JSON.stringify({ format: FORMAT, at, nics: [...indexes.keys()], paths })}\n`;
 }
 
-/** Returns the time of a record without parsing it, or NaN. After a crash, a line may begin with a torn record. */
+/** After a crash, a line may begin with a torn record. A forward search is many times faster than `lastIndexOf`. */
+function startOfLastRecord(line: string): number {
+  let start = 0;
+  for (let next = 0; next >= 0; next = line.indexOf(RECORD_START, start + 1)) start = next;
+  return start;
+}
+
+/** Returns the time of a record without parsing it, or NaN. */
 export function timeOfRecord(line: string): number {
-  const start = line.lastIndexOf(RECORD_START);
+  const start = startOfLastRecord(line);
   return Number(/^\{"format":\d+,"at":(\d+),/.exec(line.slice(start, start + 48))?.[1]);
 }
 
 /** Returns the selected paths of a record, or null for a line that is damaged or has an unknown format. */
 export function decodeRecord(line: string, { from, to }: LinkHistoryQuery = {}): HistoryRecord | null {
   try {
-    const text = line.slice(line.lastIndexOf(RECORD_START));
+    const text = line.slice(startOfLastRecord(line));
     const { header, rows } = from === undefined || to === undefined ? parseAll(text) : parsePath(text, from, to);
     if ((header.format !== 1 && header.format !== FORMAT) || !Number.isFinite(header.at)) return null;
     const points = rows.map((row) => decodeRow(header, row));
