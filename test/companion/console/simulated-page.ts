@@ -4,6 +4,7 @@
  */
 
 import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import type { SimulatorLab } from '../../../drivers/simulator/lab.js';
@@ -25,6 +26,7 @@ import type { OperatorRequest } from '../../../src/core/request.js';
 import type { JournalEntry, NodeStatus } from '../../../src/core/status.js';
 import { ControlServer } from '../../../src/daemon/control/control-server.js';
 import { LinkHistoryLog } from '../../../src/daemon/link-history/history-log.js';
+import { belongsInUptimeLog, UPTIME_FILE_NAME, UPTIME_LOG_FORMAT } from '../../../src/uptime/uptime-file.js';
 import { createTempDirectory, removeDirectory } from '../../kit/directory.js';
 
 /** Returns what the console draws from this status, without the details of other nodes. */
@@ -200,13 +202,20 @@ export async function startSimulatedConsole(
     key,
     url: `${page.cert === undefined ? 'http' : 'https'}://${console.listen}/`,
     token: (right: AccessLevel): string => deriveConsoleToken(readClusterKeys(key).at(-1)!, cluster.name, right),
-    /** Sends the console the simulator's new events, and `others`, which only a real batond would have recorded. */
+    /**
+     * Sends the console the simulator's new events, and `others`, which only a real batond would have recorded. It also writes
+     * the uptime log, which the console reads only once while the simulator is paused.
+     */
     sendNewEvents(others: readonly JournalEntry[]): void {
       const fresh = readJournal().slice(journal.length);
       journal.push(...fresh);
-      const time = new Date().toISOString();
-      const lines = [...fresh, ...others.map((entry) => ({ ...entry, node, time }))].sort((a, b) => a.at - b.at);
-      for (const line of lines) for (const onLine of followers) onLine(line);
+      const timeOf = (at: number): string => new Date(Date.now() + at - offsetMs - lab.now()).toISOString();
+      const added = others.map((entry) => ({ ...entry, node, time: timeOf(entry.at) }));
+      const inOrder = (lines: JournalLine[]): JournalLine[] => lines.toSorted((a, b) => a.at - b.at);
+      for (const line of inOrder([...fresh, ...added])) for (const onLine of followers) onLine(line);
+      const logged = inOrder([...readJournal(), ...added]).filter(belongsInUptimeLog);
+      const text = logged.map((line) => `${JSON.stringify({ format: UPTIME_LOG_FORMAT, ...line })}\n`).join('');
+      writeFileSync(join(folder, UPTIME_FILE_NAME), text);
     },
     async close(): Promise<void> {
       seen.hangs = false;
