@@ -2,10 +2,11 @@
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { createTempDirectory, removeDirectory } from '../kit/directory.js';
+import { removeDirectory } from '../kit/directory.js';
 
 export const LLDPD = '/usr/sbin/lldpd';
 
@@ -16,7 +17,8 @@ interface Lldpd {
 
 /** Starts an lldpd that claims to be a bridge. Its time to live is a minute, so only a shutdown frame ends it in time. */
 export function startLldpd(namespace: string, hostname: string, more: readonly string[] = []): Lldpd {
-  const folder = createTempDirectory('lldpd');
+  // Vitest skips its teardown hooks when it is interrupted. The next lab then removes a folder that has a lab's name.
+  const folder = mkdtempSync(join(tmpdir(), `${namespace}-lldpd-`));
   chmodSync(folder, 0o755);
   const [socket, config] = [join(folder, 'socket'), join(folder, 'lldpd.conf')];
   const settings = [
