@@ -3,6 +3,7 @@
  * outcome.
  */
 
+import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -67,7 +68,10 @@ export async function runHaproxyScenario(site: WebSiteFixture): Promise<Record<s
   const run = (node: string) => site.spawn(node, 'haproxy', '-db', '-f', config);
   const passes = (node: string) =>
     waitUntil(`${node} passes`, async () => (await site.lab.status('gamma'))?.packages[0]?.checks?.[node]?.passes);
+  const listens = (node: string): boolean =>
+    execFileSync('ss', ['-N', site.lab.namespaceOf(node), '-Hltn', 'sport = :8404']).length > 0;
   const [alpha, beta] = [run('alpha'), run('beta')];
+  await waitUntil('HAProxy listens on both nodes', () => ['alpha', 'beta'].every(listens));
   await site.start();
   const killed = await site.measure('beta', () => alpha.kill('SIGKILL'));
   run('alpha');
