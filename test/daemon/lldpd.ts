@@ -2,7 +2,7 @@
 
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { chmodSync, mkdtempSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
@@ -18,7 +18,8 @@ interface Lldpd {
 /** Starts an lldpd that claims to be a bridge. Its time to live is a minute, so only a shutdown frame ends it in time. */
 export function startLldpd(namespace: string, hostname: string, more: readonly string[] = []): Lldpd {
   // Vitest skips its teardown hooks when it is interrupted. The next lab then removes a folder that has a lab's name.
-  const folder = mkdtempSync(join(tmpdir(), `${namespace}-lldpd-`));
+  const folder = join(tmpdir(), `${namespace}-lldpd`);
+  mkdirSync(folder);
   chmodSync(folder, 0o755);
   const [socket, config] = [join(folder, 'socket'), join(folder, 'lldpd.conf')];
   const settings = [
