@@ -50,6 +50,8 @@ async function start(ip: { address: string; mac?: string }, rulesOfAllHosts: str
   await expectOnBoth(
     rulesOfAllHosts.length > 0 ? /^alpha unverified: no probe/ : /^alpha reachable: the check .* answers pings/,
   );
+  // The first daemon reports that it has no quorum if the second one is slow to start.
+  const alarmsOfStart = causes('alarm-raised').filter((cause) => cause === 'no-quorum');
   const startClient = async () => {
     const loop = `while :; do curl -gsfm1 --noproxy '*' -o /dev/null '${url}'; sleep 0.3; done`;
     const client = spawn('ip', ['netns', 'exec', lab.namespaceOf('client'), 'sh', '-c', loop], { stdio: 'ignore' });
@@ -57,7 +59,7 @@ async function start(ip: { address: string; mac?: string }, rulesOfAllHosts: str
     const code = async () => (await lab.status('beta'))!.packages[0]!.reachability?.code;
     await expect.poll(code, { timeout: 20_000 }).toBe('clients');
   };
-  return { lab, on, drop, expectOnBoth, expectServed, causes, startClient };
+  return { lab, on, drop, expectOnBoth, expectServed, causes, alarmsOfStart, startClient };
 }
 
 describe.skipIf(reason !== null)(`reachability ${reason ?? ''}`, { timeout: 120_000 }, () => {
@@ -109,18 +111,18 @@ describe.skipIf(reason !== null)(`reachability ${reason ?? ''}`, { timeout: 120_
   });
 
   it('a target that stops answering all pings says nothing about the virtual IP', SLOW, async () => {
-    const { drop, expectOnBoth, causes } = await start(IPV4);
+    const { drop, expectOnBoth, causes, alarmsOfStart } = await start(IPV4);
     drop('client', 'input', 'icmp type echo-request');
     await expectOnBoth(/^alpha reachable: the check \S+ passes from beta$/);
-    expect(causes('alarm-raised')).toEqual([]);
+    expect(causes('alarm-raised')).toEqual(alarmsOfStart);
   });
 
   it('a firewall that drops every probe causes no alarm and no move', SLOW, async () => {
     const rules = ['icmp type echo-request', 'ip saddr { 10.77.0.1, 10.77.0.2 } tcp dport 8081'];
-    const { lab, expectServed, causes } = await start(IPV4, rules);
+    const { lab, expectServed, causes, alarmsOfStart } = await start(IPV4, rules);
     await sleep(20_000);
     expectServed();
-    expect([causes('placed'), causes('alarm-raised')]).toEqual([['first-placement'], []]);
+    expect([causes('placed'), causes('alarm-raised')]).toEqual([['first-placement'], alarmsOfStart]);
     expect(await lab.runCommand('beta', ['status', '--check'])).toMatchObject({ code: 0 });
   });
 });
