@@ -4,7 +4,7 @@
  */
 
 import { chmodSync, copyFileSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { dirname, join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 
 export const EXECUTABLE_MODE = 0o755;
@@ -58,10 +58,12 @@ export class PackageTree {
   }
 }
 
-/** Returns the sorted relative paths of all files under the directory. */
+/** Returns the sorted relative paths of all files under the directory. Unlike a recursive `readdirSync`, it follows no symbolic link. */
 export function listFilesRecursively(folder: string): string[] {
-  return readdirSync(folder, { withFileTypes: true, recursive: true })
-    .filter((entry) => entry.isFile())
-    .map((entry) => relative(folder, join(entry.parentPath, entry.name)))
+  return readdirSync(folder, { withFileTypes: true })
+    .flatMap((entry) => {
+      if (!entry.isDirectory()) return entry.isFile() ? entry.name : [];
+      return listFilesRecursively(join(folder, entry.name)).map((path) => join(entry.name, path));
+    })
     .sort();
 }
