@@ -13,6 +13,7 @@ import type { NodeStatus } from '../../../src/core/status.js';
 import { openScenarioBackend } from '../../../src/simulation/labs.js';
 import { loadScenario } from '../../../src/simulation/load.js';
 import { runScenario } from '../../../src/simulation/scenario-run.js';
+import { withCurrentVersions } from './current-versions.js';
 
 const POLL_INTERVAL_MS = 250;
 /** The time of the third failed attempt. */
@@ -138,7 +139,7 @@ export class SimulatedNotifiers {
         });
       }
       const timed = lines.map((line) => ({ ...line, time: new Date(this.#epoch + line.at).toISOString() }));
-      const messages = companion.notifier.update(timed, status, this.#epoch + at, fresh !== null);
+      const messages = companion.notifier.update(timed, withCurrentVersions(status), this.#epoch + at, fresh !== null);
       this.#deliver(companion, messages, at);
     }
   }

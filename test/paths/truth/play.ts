@@ -18,6 +18,7 @@ import { SAMPLE_EACH_MS } from '../../../src/daemon/link-history/sampler.js';
 import { diagnose, type Problem } from '../../../src/render/diagnosis/diagnose.js';
 import { pathKey } from '../../../src/render/measured-paths.js';
 import { summarizeFaults } from '../../../src/render/text/fault-summary.js';
+import { withCurrentVersions } from '../../companion/notify/current-versions.js';
 import { parseReceivers } from '../../companion/notify/samples.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';
 import { startLab } from '../../kit/simulator.js';
@@ -113,7 +114,8 @@ class Observer {
     if (daemon.node !== this.#run) await this.#restart(daemon);
     if (wallMs % SAMPLE_EACH_MS === 0) await this.history.add(daemon.pathTable()!, (this.#sampledAt = wallMs));
     if (at % 2 === 1 && this.lines.length === 0) return [];
-    const sent = this.#notifier!.update(this.lines.splice(0), structuredClone(daemon.status()!), wallMs);
+    const status = withCurrentVersions(structuredClone(daemon.status()!));
+    const sent = this.#notifier!.update(this.lines.splice(0), status, wallMs);
     return Object.entries(sent).flatMap(([to, messages]) =>
       messages.map((it) => ({ ...it, at, from: this.#host, to })),
     );
