@@ -56,12 +56,6 @@ export const KNOWN_HARMS: readonly KnownHarm[] = [
       'A package leaves a flapping link, and the link of its new node then flaps for longer. It returns only after that has ended.',
   },
   {
-    seed: 201_465_001,
-    kind: 'moved-to-worse-node',
-    cause:
-      'A package leaves a link that loses 5% of its frames for a node on which the service is not bound to the virtual IP. The move is undone after 8 s.',
-  },
-  {
     seed: 250_832_918,
     kind: 'moved-to-worse-node',
     cause:
