@@ -149,6 +149,26 @@ test('a slow link that the first of ten hosts does not measure is notified once'
   expect(messagesAbout(said, 'path-slow')).toEqual(['raised']);
 });
 
+test('the first host that goes offline behind a dead trunk is not blamed alone', async () => {
+  const site = { switches: 'abbc', trunks: ['a-b', 'a-c'] };
+  const { statuses } = await play({ site, steps: [inject(faults.deadTrunk('a-b'), 5)] }, 177739078025);
+  expect(statuses.at(-4)!.faults).toMatchObject([{ kind: 'trunk' }]);
+});
+
+test('the router is not blamed for its last slow ping when the slow trunk before it dies', async () => {
+  const site = { switches: 'abbbcc', trunks: ['a-b', 'b-c'] };
+  const steps = [inject(faults.slow('b-c')), inject(faults.deadTrunk('b-c'), 3)];
+  const { statuses } = await play({ site, steps }, 177739078021);
+  expect(statuses.flatMap((it) => it.faults).map(({ kind }) => kind)).not.toContain('target');
+});
+
+test('a slow router stays blamed, without an all-clear, after a slow link beside it is repaired', async () => {
+  const [router, link] = [faults.slow(faults.ROUTER), faults.slow('h02')];
+  const said = await play({ site: ONE_SWITCH, steps: [inject(router), inject(link), repair(link, 20)] });
+  expect(said.statuses.at(-3)!.faults).toMatchObject([{ kind: 'target', state: 'slow' }]);
+  expect(messagesAbout(said, 'path-slow')).toEqual(['raised', 'raised', 'over']);
+});
+
 test('the judge finds an all-clear, a healthy status and a silence that the faults contradict', async () => {
   const said = await playTruthfully(ONE_SWITCH, inject(faults.slow('h02'), 35), repair(faults.slow('h02'), 25));
   const neverRepaired = said.injected.map((it) => ({ ...it, until: Infinity }));
