@@ -61,7 +61,7 @@ describe.skipIf(!asRoot || !hasTools)('the image (needs root, podman and microma
     for (const kind of ['node-end-of-life', 'buffers', 'setting', 'tool']) expect(kinds).not.toContain(kind);
     // With real-time group scheduling, the kernel gives a new control group no real-time budget.
     expect(kinds.includes('real-time')).toBe(existsSync('/sys/fs/cgroup/cpu/cpu.rt_runtime_us'));
-    expect(await podman.compose('gamma', 'exec', '-T', 'baton', 'nice', '-n', '-10', 'nice')).toMatch(/^-10$/m);
+    expect((await podman.exec('gamma', 'nice', '-n', '-10', 'nice')).stdout).toMatch(/^-10$/m);
   });
 
   test("the manual's command removes the gate after the container is gone", async () => {

@@ -75,7 +75,12 @@ export class PodmanPlatform implements Platform {
   }
 
   baton(node: string, ...args: string[]): Promise<CommandResult> {
-    return runUnchecked(this.#podmanOf(node), ['exec', containerOf(node), 'baton', ...args]);
+    return this.exec(node, 'baton', ...args);
+  }
+
+  /** After an `exec` through Compose, Podman would clean up five minutes later, and create its storage folder again. */
+  exec(node: string, ...command: string[]): Promise<CommandResult> {
+    return runUnchecked(this.#podmanOf(node), ['exec', containerOf(node), ...command]);
   }
 
   /** Runs Debian 13's Docker Compose, against a Podman service that runs in the node's namespaces for this command. */
