@@ -19,9 +19,10 @@ function isNoise(fault: Fault): boolean {
   return ['duplicate', 'reorder', 'drift', 'limit-pings', 'start'].includes(fault.fault);
 }
 
-/** Returns whether the fault is too brief or too mild to hide another one. */
-function isMinor(fault: Fault): boolean {
-  return isShortBurst(fault) || fault.fault === 'freeze-for' || (fault.fault === 'delay' && fault.byMs <= 10);
+/** Returns whether the fault is too brief or too mild to hide another one. A node that is offline witnesses nothing. */
+function isMinor(fault: Fault, nodeTimeoutMs: Ms): boolean {
+  if (fault.fault === 'freeze-for') return fault.forMs < nodeTimeoutMs;
+  return isShortBurst(fault) || (fault.fault === 'delay' && fault.byMs <= 10);
 }
 
 /**
@@ -58,13 +59,13 @@ export class FaultLocatedInvariant implements Invariant {
   }
 
   #look(): void {
+    const { nodes, cluster } = this.#facts;
     const recent = this.#history.recent(RECENT_MS);
     const faults = recent.filter((fault) => !isNoise(fault));
     const parts = faults.map(partOf);
-    const major = new Set(faults.filter((fault) => !isMinor(fault)).map(partOf));
+    const major = new Set(faults.filter((fault) => !isMinor(fault, cluster.timing.nodeTimeoutMs)).map(partOf));
     this.#isLooking = recent.length > 0 && !this.#isExcused && major.size <= 1 && !parts.includes(null);
     if (!this.#isLooking) return;
-    const { nodes, cluster } = this.#facts;
     const startedBy = this.#facts.now() - STARTED_POLLS * cluster.timing.pollMs;
     const starting = nodes.filter((node) => this.#facts.host(node).runsSince > startedBy);
     const faulty = [...parts, ...starting.map((node): NetworkPart => `node ${node}`)];

@@ -155,9 +155,9 @@ test('the first host that goes offline behind a dead trunk is not blamed alone',
   expect(statuses.at(-4)!.faults).toMatchObject([{ kind: 'trunk' }]);
 });
 
-test('the router is not blamed for its last slow ping when the slow trunk before it dies', async () => {
+test('the router is not blamed for a slow trunk that dies and returns', async () => {
   const site = { switches: 'abbbcc', trunks: ['a-b', 'b-c'] };
-  const steps = [inject(faults.slow('b-c')), inject(faults.deadTrunk('b-c'), 3)];
+  const steps = [inject(faults.slow('b-c')), inject(faults.deadTrunk('b-c')), repair(faults.deadTrunk('b-c'), 3)];
   const { statuses } = await play({ site, steps }, 177739078021);
   expect(statuses.flatMap((it) => it.faults).map(({ kind }) => kind)).not.toContain('target');
 });
