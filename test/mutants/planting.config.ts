@@ -14,5 +14,12 @@ export default defineConfig({
   plugins: [
     { name: 'planting', enforce: 'pre', transform: (text, path) => applyMutant(bug, relative(REPO_ROOT, path), text) },
   ],
-  test: { include: [bug.test.file], testNamePattern: bug.test.name, tags: [{ name: RELEASE_TAG }] },
+  test: {
+    include: [bug.test.file],
+    testNamePattern: bug.test.name,
+    tags: [{ name: RELEASE_TAG }],
+    testTimeout: 300_000,
+    // The cache would return a module as it was transformed for another bug.
+    fsModuleCache: false,
+  },
 });
