@@ -32,6 +32,18 @@ export const KNOWN_HARMS: readonly KnownHarm[] = [
       'A port is blocked on one node, while the link of the other and the switch flap. A package leaves the blocked node 13 s later.',
   },
   {
+    seed: 61_902_882,
+    kind: 'moved-to-worse-node',
+    cause:
+      'The packages leave a blocked service for a node with a dead LACP member. They stay there after the first node is repaired.',
+  },
+  {
+    seed: 61_902_902,
+    kind: 'moved-to-worse-node',
+    cause:
+      'Nothing listens on either node, and the first has a dead LACP member. The move off it is undone, and the package stays there after the second is repaired.',
+  },
+  {
     seed: 129_934_637,
     kind: 'needless-disruption',
     cause:
