@@ -90,7 +90,8 @@ describe.skipIf(!asRoot || !hasSystemd).concurrent('real network managers (needs
         test(`random history ${seed} under ${manager} with ${ipv4} addresses`, { tags: 'release' }, async (context) => {
           const lab = await startSite({ manager, ipv4 }, context);
           const history = drawHistory(seed, EPISODES);
-          context.expect(await lab.play(history), JSON.stringify(history)).toEqual([]);
+          const wrong = await lab.play(history);
+          context.expect(wrong, `${JSON.stringify(history)}\n${await lab.describeServers()}`).toEqual([]);
         });
       }
     }

@@ -90,6 +90,13 @@ export class ManagerLab {
     return [...this.#series.flatMap((series) => findSilences(series, events, fromMs, Date.now())), ...lasting];
   }
 
+  /** Returns each server's routes and the end of its journal, because a race with a manager seldom happens again. */
+  async describeServers(): Promise<string> {
+    const command = 'ip address; ip route; ip -6 route; journalctl --output short-monotonic --lines 150';
+    const results = await Promise.all(NODES.map((node) => this.server(node).machine.tryAsync(command)));
+    return results.map(({ text }) => text).join('\n');
+  }
+
   async remove(): Promise<void> {
     const running = this.#processes.filter(({ exitCode, signalCode }) => exitCode === null && signalCode === null);
     await Promise.all(running.map((child) => (child.kill(), once(child, 'exit'))));
