@@ -91,7 +91,8 @@ describe.skipIf(!asRoot || !hasSystemd).concurrent('real network managers (needs
           const lab = await startSite({ manager, ipv4 }, context);
           const history = drawHistory(seed, EPISODES);
           const wrong = await lab.play(history);
-          context.expect(wrong, `${JSON.stringify(history)}\n${await lab.describeServers()}`).toEqual([]);
+          const servers = wrong.length > 0 ? await lab.describeServers() : '';
+          context.expect(wrong, `${JSON.stringify(history)}\n${servers}`).toEqual([]);
         });
       }
     }
