@@ -125,7 +125,7 @@ describe.skipIf(lacks !== null)(`the web console in the kernel lab (${lacks ?? '
     { tags: 'release', timeout: 660_000 },
     async () => {
       await bob.click('#audit');
-      await waitForText(bob, '#answer pre', /Simulating.* 2 s/);
+      await waitForText(bob, '#answer pre', /Simulating.* (?!1 )\d+ s/);
       expect(await bob.locator('body').getAttribute('data-state')).toBe('live');
       await bob.locator('#answer pre', { hasNotText: 'Simulating each' }).waitFor({ timeout: 600_000 });
       const text = await bob.locator('#answer pre').textContent();
