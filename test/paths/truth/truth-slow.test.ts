@@ -178,6 +178,17 @@ test('the judge finds an all-clear, a healthy status and a silence that the faul
   expect(kinds([])).toEqual(new Set(['wrong blame']));
 });
 
+test('the judge ends a message about one path with the faults on that path, and no sooner', async () => {
+  const [beside, onPath] = [faults.lossy('h02', 10, 'out'), faults.lossy('h03', 5)];
+  const steps = [inject(beside), inject(faults.slow('h02')), inject(onPath), repair(onPath)];
+  const said = await play({ site: { ...ONE_SWITCH, namesSwitches: true }, steps }, 61902818058);
+  expect(messagesAbout(said, 'path-degraded')).toEqual(['raised', 'over']);
+  const falseAllClears = (injected: Statements['injected']): unknown[] =>
+    findUntruths({ ...said, injected }).filter(({ kind }) => kind === 'false all-clear');
+  expect(falseAllClears(said.injected)).toEqual([]);
+  expect(falseAllClears(said.injected.map((it) => ({ ...it, until: Infinity })))).not.toEqual([]);
+});
+
 describe.for([
   { tier: 'CI', count: 3, hostsMax: 4, tags: [] },
   { tier: 'the release tier', count: 60, hostsMax: 12, tags: [RELEASE_TAG] },

@@ -129,8 +129,12 @@ export class Truth {
     const isOnLink = (it: InjectedFault, host: string | undefined): boolean =>
       it.at === host || (NAMES_TRUNK.test(text) && it.kind === 'trunk' && isolates(it, host));
     const blamedHost = /The fault is in the link of (h\d\d)/.exec(text)?.[1];
-    const fitsBlame = (it: InjectedFault): boolean =>
-      blamedHost ? isOnLink(it, blamedHost) : it.kind === 'trunk' || !text.includes('The fault is in the trunk');
+    const onlyPath = /of the frames from (h\d\d)\/eth0 to (h\d\d)\/eth0 are lost\. baton cannot tell where/.exec(text);
+    const fitsBlame = (it: InjectedFault): boolean => {
+      if (blamedHost) return isOnLink(it, blamedHost);
+      if (onlyPath) return this.hits(it, onlyPath[1]!, onlyPath[2]!);
+      return it.kind === 'trunk' || !text.includes('The fault is in the trunk');
+    };
     switch (event) {
       case 'node-lost':
       case 'node-unheard':
