@@ -1,5 +1,6 @@
 /** Finds the problems of nodes, heartbeat paths and quorum that have no alarm, and the restrictions that operators have set. */
 
+import { nodeOf } from '../../core/health/state.js';
 import type { NodeStatus } from '../../core/status.js';
 import { startDaemonFix } from '../alarm/fix.js';
 import { lostQuorumPhrase } from '../alarm/service-state.js';
@@ -56,11 +57,21 @@ function nodeFindings(status: NodeStatus): Finding[] {
     });
 }
 
+/** Loss can drop several heartbeats in a row. It is reported as loss, and a path that stays down soon has an alarm. */
+function losesFrames({ node: self, nets }: NodeStatus, peer: string, net: string): boolean {
+  const paths = nets.find(({ name }) => name === net)?.quality?.paths ?? [];
+  return paths.some(({ from, to, state }) => {
+    const ends = [nodeOf(from), nodeOf(to)];
+    return state === 'lossy' && ends.includes(self) && ends.includes(peer);
+  });
+}
+
 function pathFindings(status: NodeStatus): Finding[] {
   const isAlive = (peer: string): boolean =>
     status.peers.some(({ node, health }) => node === peer && health === 'alive');
   return status.paths
     .filter(({ peer, net, state }) => state === 'down' && isAlive(peer) && !hasAlarm(status, 'path-down', net))
+    .filter(({ peer, net }) => !losesFrames(status, peer, net))
     .map(({ peer, net }) => ({
       ...createFact(
         status.node,
