@@ -169,6 +169,39 @@ test('a slow router stays blamed, without an all-clear, after a slow link beside
   expect(messagesAbout(said, 'path-slow')).toEqual(['raised', 'raised', 'over']);
 });
 
+test('a host that could not send, and then hears nobody, does not blame each of the others', async () => {
+  const site = { switches: 'abbbb', trunks: ['a-b'], lacksRouter: true };
+  const steps = [inject(faults.oneWayTrunk('a-b')), inject(faults.deadTrunk('a-b'), 10)];
+  const { statuses } = await play({ site, steps });
+  expect(statuses.findLast(({ host }) => host === 'h01')!.faults).toMatchObject([
+    { kind: 'interface', nic: 'h01/eth0' },
+  ]);
+});
+
+test.for([
+  { switches: 'abbb', alternatives: ['trunk'], lossAt: 'a-b' },
+  { switches: 'aaaa', alternatives: [], lossAt: undefined },
+])('loss to the router, with the host beside it offline, has the alternatives $alternatives', async (it) => {
+  const site = { switches: it.switches, trunks: it.lossAt ? [it.lossAt] : [], namesSwitches: true };
+  const loss = faults.lossy(it.lossAt ?? faults.ROUTER, 20, 'in');
+  const { statuses } = await play({ site, steps: [inject(loss), inject(faults.unplugged('h01'))] }, 61902818031);
+  const { alternatives = [] } = statuses.at(-1)!.faults.find(({ kind }) => kind === 'target')!;
+  expect(alternatives.map(({ kind }) => kind)).toEqual(it.alternatives);
+});
+
+test('heartbeats that a lossy link drops for a moment are not a dead path', async () => {
+  const site = { switches: 'aaabbbb', trunks: ['a-b'], namesSwitches: true };
+  const said = await play({ site, steps: [inject(faults.lossy('h04', 20))] }, 61902818044);
+  expect(findUntruths(said)).toEqual([]);
+});
+
+test('a delay that has ended while a host was cut off is not reported again when the host returns', async () => {
+  const [delay, dead] = [faults.slow('h01'), faults.silent('h04')];
+  const steps = [inject(delay), inject(dead), repair(delay), repair(dead, 20)];
+  const said = await play({ site: { switches: 'aaaa', trunks: [] }, steps }, 61902818043);
+  expect(messagesAbout(said, 'path-slow')).toEqual(['raised', 'over']);
+});
+
 test('the judge finds an all-clear, a healthy status and a silence that the faults contradict', async () => {
   const said = await playTruthfully(ONE_SWITCH, inject(faults.slow('h02'), 35), repair(faults.slow('h02'), 25));
   const neverRepaired = said.injected.map((it) => ({ ...it, until: Infinity }));

@@ -6,6 +6,7 @@ import {
   isToTarget,
   listSuspects,
   suspectNodes,
+  switchOf,
   trunkPlace,
   type Evidence,
   type Layout,
@@ -48,10 +49,10 @@ export function locateFaults(
 
 /**
  * A NIC whose frames are not known to arrive anywhere cannot tell its own fault from that of its ping target. The target
- * may also be behind a trunk that has since cut off other nodes.
+ * may also be behind a trunk that has since cut off other nodes, or beyond which no node is left to measure it.
  */
 function rivalsOfTarget(
-  { working, silentSince = {} }: Evidence,
+  { working, silentSince = {}, absentNodes = [] }: Evidence,
   layout: Layout,
   { place, explains }: Suspect,
 ): FaultPlace[] {
@@ -59,8 +60,13 @@ function rivalsOfTarget(
   const senders = [...new Set(explains.map(({ from }) => from))];
   const isUnheard = senders.length === 1 && !working.some(({ from }) => from === senders[0]);
   const answeredAt = Math.max(...explains.map(({ heardAt = Infinity }) => heardAt));
-  const far = layout.nics.filter((nic) => (silentSince[nodeOf(nic)] ?? -Infinity) >= answeredAt - layout.togetherMs);
-  const near = layout.nics.filter((nic) => !(nodeOf(nic) in silentSince));
+  const near = layout.nics.filter((nic) => !(nodeOf(nic) in silentSince) && !absentNodes.includes(nodeOf(nic)));
+  const nearSwitches = near.flatMap((nic) => switchOf(layout, nic) ?? []);
+  const mayBeBeyond = (node: string): boolean =>
+    absentNodes.includes(node) || (silentSince[node] ?? -Infinity) >= answeredAt - layout.togetherMs;
+  const far = layout.nics.filter(
+    (nic) => mayBeBeyond(nodeOf(nic)) && !nearSwitches.some((name) => name === switchOf(layout, nic)),
+  );
   return [
     ...(isUnheard ? [{ kind: 'interface', nic: senders[0]!, direction: 'sends' } as const] : []),
     ...(far.length > 0 ? [trunkPlace(layout, near, far)] : []),

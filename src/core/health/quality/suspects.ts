@@ -23,8 +23,10 @@ export interface Evidence {
   isUndated?: true;
   /** The NICs without a link. Only they or their switch explain their paths. */
   unplugged?: readonly string[];
-  /** When the last heartbeat came from each node that sends none. */
+  /** When the last heartbeat or frame came from each node that sends no heartbeats. */
   silentSince?: Readonly<Record<string, Ms>>;
+  /** The nodes that cannot witness a loss or a delay, because they are stopped or cannot be reached. */
+  absentNodes?: readonly string[];
   /** The ping targets that answer other nodes, whose paths to them are not in this node's table. */
   answering?: readonly string[];
 }
@@ -57,7 +59,7 @@ export function crosses(place: FaultPlace, { from, to }: Path): boolean {
 }
 
 /** A bond whose ports are on several switches depends on none of them. */
-function switchOf({ attachments }: Layout, nic: string): string | undefined {
+export function switchOf({ attachments }: Layout, nic: string): string | undefined {
   const names = unique((attachments[nic] ?? []).map((it) => it.switch));
   return names.length === 1 ? names[0] : undefined;
 }
