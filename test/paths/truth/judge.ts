@@ -57,7 +57,10 @@ function* judgeMessages({ messages, statuses, end }: Statements, truth: Truth): 
     .map((raised): Alert => {
       const { at, to, id, escalates = id } = raised;
       const recent = truth.during(at - (to === 'program' ? LAG_S : 2 * LAG_S), at);
-      const over = messages.find((it) => it.to === to && it.ends === escalates && it.at >= at);
+      // A message that only lowers the severity ends an escalation, but not the problem that was escalated.
+      const endsIt = ({ ends, text }: SentMessage): boolean =>
+        ends === escalates && (escalates !== id || !text.includes('No longer critical'));
+      const over = messages.find((it) => it.to === to && it.at >= at && endsIt(it));
       return { raised, over, causes: truth.causesOf(recent, claimOf(raised)) };
     });
   const isQuiet = end - messages.at(-1)!.at > INCIDENT_QUIET_S;
