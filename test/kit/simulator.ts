@@ -16,8 +16,6 @@ export interface LabOptions extends SimulatorOptions {
   checksLiveness?: boolean;
   /** The directory for flight recordings, which are complete after `lab.destroy()`. */
   recordTo?: string;
-  /** Receives a wrong report or blame instead of failing the test, which must then limit their rate. */
-  onWrongReport?: ((text: string) => void) | undefined;
 }
 
 const exemptionsByTest = new WeakMap<object, Partial<Record<InvariantName, string>>>();
@@ -44,18 +42,16 @@ function failWith(error: Error): void {
 
 /** Like `buildLab`, but returns the invariants' view of the lab. */
 export async function buildClusterFacts(scenario: Scenario, options: LabOptions = {}): Promise<SimulatedClusterFacts> {
-  const { checksLiveness = false, recordTo, onWrongReport, ...simulatorOptions } = options;
+  const { checksLiveness = false, recordTo, ...simulatorOptions } = options;
   const lab = new SimulatorLab(simulatorOptions);
   if (recordTo) lab.record(recordTo);
   await lab.build(scenario);
   const reported = new Set<InvariantName>();
-  return new SimulatedClusterFacts(lab, (invariant, text, kind) => {
+  return new SimulatedClusterFacts(lab, (invariant, text) => {
     const isChecked = checksLiveness || invariant.startsWith('S');
     if (!isChecked || isAllowed(invariant) || reported.has(invariant)) return;
-    const message = `${invariant} is violated at ${lab.now().toFixed(0)} ms: ${text}`;
-    if (kind === 'report' && onWrongReport) return onWrongReport(message);
     reported.add(invariant);
-    failWith(new Error(message));
+    failWith(new Error(`${invariant} is violated at ${lab.now().toFixed(0)} ms: ${text}`));
   });
 }
 

@@ -21,7 +21,7 @@ import { summarizeFaults } from '../../../src/render/text/fault-summary.js';
 import { withCurrentVersions } from '../../companion/notify/current-versions.js';
 import { parseReceivers } from '../../companion/notify/samples.js';
 import { directoryForTest } from '../../kit/scoped-directory.js';
-import { startLab, type LabOptions } from '../../kit/simulator.js';
+import { startLab } from '../../kit/simulator.js';
 import { hostsOf, ROUTER, type History, type MonitorFault, type Site } from './faults.js';
 
 const EPOCH_MS = Date.parse('2030-01-07T12:00:00Z');
@@ -156,11 +156,7 @@ function readPastFaults(host: string, history: LinkHistory): Statements['pastFau
   });
 }
 
-export async function play(
-  { site, steps }: History,
-  seed = 1,
-  onWrongReport?: LabOptions['onWrongReport'],
-): Promise<Statements> {
+export async function play({ site, steps }: History, seed = 1): Promise<Statements> {
   const folder = directoryForTest('monitor');
   const observers = new Map(hostsOf(site).map((host) => [host, new Observer(host, join(folder, host))]));
   const said: Statements = {
@@ -174,7 +170,6 @@ export async function play(
   };
   const lab = await startLab(scenarioOf(site), {
     seed,
-    onWrongReport,
     stepped(node, _input, actions) {
       const time = (): string => new Date(EPOCH_MS + 1000 * said.end).toISOString();
       for (const it of actions) {
