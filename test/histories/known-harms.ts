@@ -44,6 +44,18 @@ export const KNOWN_HARMS: readonly KnownHarm[] = [
       'Nothing listens on either node, and the first has a dead LACP member. The move off it is undone, and the package stays there after the second is repaired.',
   },
   {
+    seed: 66_683_590,
+    kind: 'moved-to-worse-node',
+    cause:
+      'Nothing listens on either node. A package leaves a dead LACP member, fails its trial and returns, and stays there after the other node is repaired.',
+  },
+  {
+    seed: 66_683_594,
+    kind: 'moved-to-worse-node',
+    cause:
+      'A package leaves a bond that loses multicast for one whose LACP member has just died, before that is detected. It stays, because both nodes then lose frames.',
+  },
+  {
     seed: 129_934_637,
     kind: 'needless-disruption',
     cause:
