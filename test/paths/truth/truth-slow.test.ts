@@ -195,6 +195,15 @@ test('heartbeats that a lossy link drops for a moment are not a dead path', asyn
   expect(findUntruths(said)).toEqual([]);
 });
 
+test('a heartbeat path that dies on a lossy link is still reported', async () => {
+  const steps = [inject(faults.lossy('h03', 20)), inject(faults.silent('h03', 'in'), 15)];
+  const { statuses } = await playTruthfully(ONE_SWITCH, ...steps);
+  const { problems } = statuses.findLast(({ host }) => host === 'h01')!;
+  expect(problems.flatMap((it) => [it, ...it.related])).toContainEqual(
+    expect.objectContaining({ kind: 'path-down', about: { node: 'h01', peer: 'h03', net: 'net1' } }),
+  );
+});
+
 test('a delay that has ended while a host was cut off is not reported again when the host returns', async () => {
   const [delay, dead] = [faults.slow('h01'), faults.silent('h04')];
   const steps = [inject(delay), inject(dead), repair(delay), repair(dead, 20)];
@@ -209,6 +218,18 @@ test('the judge finds an all-clear, a healthy status and a silence that the faul
     new Set(findUntruths({ ...said, injected }).map(({ kind }) => kind));
   expect(kinds(neverRepaired)).toEqual(new Set(['false all-clear', 'healthy during a fault', 'no message']));
   expect(kinds([])).toEqual(new Set(['wrong blame']));
+});
+
+test('the judge takes a message that only lowers the severity for no all-clear', async () => {
+  const said = await playTruthfully(ONE_SWITCH, inject(faults.slow('h02'), 35), repair(faults.slow('h02'), 25));
+  const over = said.messages.find(({ to, state }) => to === 'program' && state === 'over')!;
+  const kindsWithEarly = (text: string): string[] => {
+    const early = { ...over, text, at: said.injected[0]!.until - 1 };
+    const messages = [...said.messages, early].toSorted((a, b) => a.at - b.at);
+    return findUntruths({ ...said, messages }).map(({ kind }) => kind);
+  };
+  expect(kindsWithEarly('No longer critical: the link of h02 is slow')).toEqual([]);
+  expect(kindsWithEarly(over.text)).toContain('false all-clear');
 });
 
 test('the judge ends a message about one path with the faults on that path, and no sooner', async () => {
