@@ -4,9 +4,9 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 
-/** Prints the name of each write, and the server that acknowledged it. */
+/** Prints the name of each write and the server that acknowledged it, in one system call, so that a kill cannot tear the line. */
 const CLIENT = `
-import itertools, pymysql, sys, time
+import itertools, os, pymysql, sys, time
 prefix, statement, patience, pause = sys.argv[1], sys.argv[2], float(sys.argv[3]), float(sys.argv[4])
 cursor = None
 for number in itertools.count():
@@ -18,7 +18,7 @@ for number in itertools.count():
             server = cursor.fetchone()[0]
         name = f'{prefix}_{number}'
         cursor.execute(statement.replace('NAME', name))
-        print(name, server, flush=True)
+        os.write(1, f'{name} {server}\\n'.encode())
     except pymysql.Error:
         cursor = None
     time.sleep(pause)`;
